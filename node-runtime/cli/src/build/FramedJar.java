@@ -20,18 +20,15 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributeView;
 
 /**
- * Gives the classes of picocli's jar the stack maps that they lack, being compiled for Java 5. Only
- * then does a class archive take them; else a JVM that needs them verifies them at each start.
- *
- * <p>It also gets the class of Groovy that picocli asks for at each start: one that is nowhere is
- * looked for in every jar.
+ * Adds stack map frames to the classes in picocli's jar, which lack them because they are compiled for Java 5. A class data sharing (CDS) archive accepts only classes with stack maps, so the JVM would otherwise verify these classes at every start.
+ * <p>Also adds an empty {@code groovy.lang.Closure} class. picocli tries to load that class at every start, and a missing class makes the JVM search every jar.
  */
 void main(String[] args) throws Exception {
     var jar = Path.of(args[0]);
     try (var loader = new URLClassLoader(new URL[] {jar.toUri().toURL()});
             var files = FileSystems.newFileSystem(jar)) {
         if (Files.exists(files.getPath("/groovy"))) {
-            return; // An earlier build has done all this.
+            return; // An earlier build has already processed this jar.
         }
         var hierarchy =
                 ClassHierarchyResolver.ofResourceParsing(loader)
@@ -44,8 +41,8 @@ void main(String[] args) throws Exception {
         var framed =
                 ClassTransform.transformingMethodBodies(CodeTransform.ACCEPT_ALL)
                         .andThen(
-                                (made, part) ->
-                                        made.with(
+                                (builder, part) ->
+                                        builder.with(
                                                 part instanceof ClassFileVersion
                                                         ? ClassFileVersion.of(JAVA_8_VERSION, 0)
                                                         : part));
@@ -54,8 +51,8 @@ void main(String[] args) throws Exception {
                 groovy.resolve("Closure.class"),
                 format.build(
                         ClassDesc.of("groovy.lang.Closure"),
-                        made -> made.withVersion(JAVA_8_VERSION, 0)));
-        var time = Files.getLastModifiedTime(files.getPath("/picocli")); // or no two builds are equal
+                        builder -> builder.withVersion(JAVA_8_VERSION, 0)));
+        var time = Files.getLastModifiedTime(files.getPath("/picocli")); // for reproducible builds
         for (var name : new String[] {"/groovy", "/groovy/lang", "/groovy/lang/Closure.class"}) {
             Files.getFileAttributeView(files.getPath(name), BasicFileAttributeView.class)
                     .setTimes(time, time, time);

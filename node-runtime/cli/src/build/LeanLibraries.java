@@ -22,46 +22,47 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 
 /**
- * Takes out of the jars that an edge loads what no edge uses: each byte of them is in its memory,
- * and work at each start.
+ * Removes unused content from the library jars that an edge node loads, to reduce the node's memory use and startup time.
  */
 void main(String[] args) throws IOException {
-    var folder = Path.of(args[0]);
+    var directory = Path.of(args[0]);
     var names = new TreeSet<String>();
-    try (var edge = Files.newDirectoryStream(folder, "edge-*.jar");
-            var signed = Files.newDirectoryStream(folder, "bc*.jar")) {
+    try (var edge = Files.newDirectoryStream(directory, "edge-*.jar");
+            var signed = Files.newDirectoryStream(directory, "bc*.jar")) {
         for (var jar : edge) {
             names.add(jar.getFileName().toString());
             names.addAll(classPath(jar));
         }
         signed.forEach(jar -> names.add(jar.getFileName().toString()));
     }
-    var markers = Files.createDirectories(folder.resolveSibling("lean"));
+    var markers = Files.createDirectories(directory.resolveSibling("lean"));
     var program = Files.getLastModifiedTime(Path.of(args[1]));
-    names.parallelStream().forEach(name -> shorten(folder.resolve(name), markers.resolve(name), program));
+    names.parallelStream().forEach(name -> shrink(directory.resolve(name), markers.resolve(name), program));
 }
 
-/** Shortens a jar, unless its marker shows that this version of the program has done so. */
-static void shorten(Path jar, Path marker, FileTime program) {
+/**
+ * Shrinks a jar, unless its marker file shows that the current version of this program has already done so.
+ */
+static void shrink(Path jar, Path marker, FileTime program) {
     try {
         if (Files.exists(marker)
                 && Files.getLastModifiedTime(marker).compareTo(program) > 0
-                && Files.readString(marker).equals(identity(jar))) {
+                && Files.readString(marker).equals(fingerprint(jar))) {
             return;
         }
         try (var files = FileSystems.newFileSystem(jar);
                 var all = Files.walk(files.getPath("/"))) {
             for (var file : all.filter(Files::isRegularFile).toList()) {
-                shorten(file);
+                shrink(file);
             }
         }
-        Files.writeString(marker, identity(jar));
+        Files.writeString(marker, fingerprint(jar));
     } catch (IOException failed) {
         throw new UncheckedIOException(jar.toString(), failed);
     }
 }
 
-static String identity(Path jar) throws IOException {
+static String fingerprint(Path jar) throws IOException {
     return Files.size(jar) + " " + Files.getLastModifiedTime(jar);
 }
 
@@ -72,14 +73,15 @@ static List<String> classPath(Path jar) throws IOException {
     }
 }
 
-static void shorten(Path file) throws IOException {
+static void shrink(Path file) throws IOException {
     var name = file.toString();
     if (name.matches("/META-INF/([^/]+\\.(SF|DSA|RSA)|versions/.*/bouncycastle/.*)")
             || name.equals("/META-INF/services/java.security.Provider")
             || name.matches("/org/bouncycastle/(jcajce/provider|pqc)/.*")) {
         Files.delete(file);
     } else if (name.equals("/" + JarFile.MANIFEST_NAME)) {
-        // What it tells of single files, as signed ones do, is read at each start, and kept.
+        // Drop the per-file manifest entries of signed jars, which the JVM reads at every start and
+        // keeps in memory.
         var manifest = new Manifest();
         try (var in = Files.newInputStream(file)) {
             manifest.read(in);
@@ -89,19 +91,22 @@ static void shorten(Path file) throws IOException {
             manifest.write(out);
         }
     } else if (name.equals("/reference.conf")) {
-        // Akka's are mostly comments, and are read before anything else can begin; ours is for people too.
+        // Akka's reference.conf files are mostly comments, and parsing them delays startup.
+        // Selvedge's own file keeps its comments because it is also documentation.
         var text = Files.readString(file);
         if (!text.contains("selvedge") && !text.contains("\"\"\"")) {
             Files.writeString(file, text.replaceAll("(?m)^\\s*((#|//).*\\n|\\n)|^ +", ""));
         }
     } else if (name.endsWith(".class") && !name.endsWith("-info.class")) {
-        var made = new ClassWriter(0);
-        new ClassReader(Files.readAllBytes(file)).accept(new LeanClass(made), 0);
-        Files.write(file, made.toByteArray());
+        var writer = new ClassWriter(0);
+        new ClassReader(Files.readAllBytes(file)).accept(new LeanClass(writer), 0);
+        Files.write(file, writer.toByteArray());
     }
 }
 
-/** Without what only debuggers and Scala's compiler read. */
+/**
+ * Copies a class without the metadata that only debuggers and the Scala compiler use.
+ */
 static final class LeanClass extends ClassVisitor {
     LeanClass(ClassVisitor next) {
         super(Opcodes.ASM9, next);
@@ -113,7 +118,7 @@ static final class LeanClass extends ClassVisitor {
     }
 
     @Override
-    public void visitAttribute(Attribute ofScala) {}
+    public void visitAttribute(Attribute scalaAttribute) {}
 
     @Override
     public MethodVisitor visitMethod(
@@ -125,8 +130,7 @@ static final class LeanClass extends ClassVisitor {
 }
 
 /**
- * Scala's lambdas, and ours for Akka, can be serialized, which nobody does, and no class archive takes
- * such ones: a node would make seven hundred at each start.
+ * Copies a method, dropping local variable names and turning serializable lambdas into plain lambdas. Scala's lambdas and Selvedge's lambdas for Akka are serializable but are never serialized. A class data sharing (CDS) archive cannot store such lambdas, so a node would otherwise generate about 700 classes at every start.
  */
 static final class LeanMethod extends MethodVisitor {
     private static final String METAFACTORY =
@@ -144,7 +148,7 @@ static final class LeanMethod extends MethodVisitor {
 
     @Override
     public void visitInvokeDynamicInsn(String name, String type, Handle factory, Object... with) {
-        if (isOrdinary(factory, with)) {
+        if (canUsePlainFactory(factory, with)) {
             var plain =
                     new Handle(
                             factory.getTag(), factory.getOwner(), "metafactory", METAFACTORY, false);
@@ -154,8 +158,10 @@ static final class LeanMethod extends MethodVisitor {
         }
     }
 
-    /** With no other bridge than to its own type, which only reflection looks for. */
-    private static boolean isOrdinary(Handle factory, Object... with) {
+    /**
+     * Returns whether a serializable lambda can be created with the plain metafactory. This requires that it has no bridge method other than one for its own type, which only reflection would use.
+     */
+    private static boolean canUsePlainFactory(Handle factory, Object... with) {
         if (!factory.getName().equals("altMetafactory")) {
             return false;
         }

@@ -16,14 +16,12 @@ import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
 
 /**
- * Writes out what javac leaves to the first call: {@code equals}, {@code hashCode} and {@code
- * toString} of a record, and the tests of a switch over types. For each of these a JVM makes classes,
- * which no class archive takes.
+ * Replaces {@code invokedynamic} calls with ordinary bytecode for the {@code equals}, {@code hashCode} and {@code toString} methods of records and for type switches. The JVM would otherwise generate classes for each of these on first use, and a class data sharing (CDS) archive cannot store those classes.
  */
 record LinkedCalls(ClassNode type) implements Opcodes {
     private static final Type OBJECTS = Type.getType(Objects.class);
-    private static final Type TEXT = Type.getType(StringBuilder.class);
-    private static final String CHOICE = "(Ljava/lang/Object;I)I";
+    private static final Type STRING_BUILDER = Type.getType(StringBuilder.class);
+    private static final String SWITCH_DESCRIPTOR = "(Ljava/lang/Object;I)I";
 
     void link() {
         for (var method : List.copyOf(type.methods)) {
@@ -42,28 +40,30 @@ record LinkedCalls(ClassNode type) implements Opcodes {
             type.methods.remove(method);
             var code = add(method.access, method.name, method.desc);
             switch (call.name) {
-                case "equals" -> compare(code, fields);
-                case "hashCode" -> hash(code, fields);
-                case "toString" -> print(code, fields);
-                default -> throw new IllegalStateException("records have got " + call.name);
+                case "equals" -> emitEquals(code, fields);
+                case "hashCode" -> emitHashCode(code, fields);
+                case "toString" -> emitToString(code, fields);
+                default -> throw new IllegalStateException("unsupported generated record method: " + call.name);
             }
             code.returnValue();
         } else if (call.bsm.getName().equals("typeSwitch")
                 && with.stream().allMatch(Type.class::isInstance)) {
             var name = "switch$" + type.methods.size();
-            choose(add(ACC_PRIVATE | ACC_STATIC | ACC_SYNTHETIC, name, CHOICE), with);
+            emitTypeSwitch(add(ACC_PRIVATE | ACC_STATIC | ACC_SYNTHETIC, name, SWITCH_DESCRIPTOR), with);
             boolean ofInterface = (type.access & ACC_INTERFACE) != 0;
             method.instructions.set(
-                    call, new MethodInsnNode(INVOKESTATIC, type.name, name, CHOICE, ofInterface));
+                    call, new MethodInsnNode(INVOKESTATIC, type.name, name, SWITCH_DESCRIPTOR, ofInterface));
         }
     }
 
-    /** As {@link java.lang.runtime.SwitchBootstraps#typeSwitch}. */
-    private static void choose(GeneratorAdapter code, List<Object> cases) {
+    /**
+     * Generates bytecode with the same behavior as {@link java.lang.runtime.SwitchBootstraps#typeSwitch}.
+     */
+    private static void emitTypeSwitch(GeneratorAdapter code, List<Object> cases) {
         var next = new Label();
         code.loadArg(0);
         code.ifNonNull(next);
-        answer(code, -1, next);
+        emitReturn(code, -1, next);
         for (int i = 0; i < cases.size(); i++) {
             next = new Label();
             code.loadArg(1);
@@ -72,13 +72,13 @@ record LinkedCalls(ClassNode type) implements Opcodes {
             code.loadArg(0);
             code.instanceOf((Type) cases.get(i));
             code.ifZCmp(GeneratorAdapter.EQ, next);
-            answer(code, i, next);
+            emitReturn(code, i, next);
         }
         code.push(cases.size());
         code.returnValue();
     }
 
-    private void compare(GeneratorAdapter code, List<Handle> fields) {
+    private void emitEquals(GeneratorAdapter code, List<Handle> fields) {
         var own = Type.getObjectType(type.name);
         var differs = new Label();
         code.loadArg(0);
@@ -93,11 +93,11 @@ record LinkedCalls(ClassNode type) implements Opcodes {
             code.invokeStatic(OBJECTS, Method.getMethod("boolean equals(Object, Object)"));
             code.ifZCmp(GeneratorAdapter.EQ, differs);
         }
-        answer(code, 1, differs);
+        emitReturn(code, 1, differs);
         code.push(0);
     }
 
-    private static void hash(GeneratorAdapter code, List<Handle> fields) {
+    private static void emitHashCode(GeneratorAdapter code, List<Handle> fields) {
         code.push(0);
         for (var field : fields) {
             code.push(31);
@@ -109,31 +109,33 @@ record LinkedCalls(ClassNode type) implements Opcodes {
         }
     }
 
-    private void print(GeneratorAdapter code, List<Handle> fields) {
+    private void emitToString(GeneratorAdapter code, List<Handle> fields) {
         var append = Method.getMethod("StringBuilder append(Object)");
-        code.newInstance(TEXT);
+        code.newInstance(STRING_BUILDER);
         code.dup();
         code.push(type.name.replaceFirst(".*[/$]\\d*", "") + "[");
-        code.invokeConstructor(TEXT, Method.getMethod("void <init>(String)"));
+        code.invokeConstructor(STRING_BUILDER, Method.getMethod("void <init>(String)"));
         for (var field : fields) {
             code.push((field.equals(fields.getFirst()) ? "" : ", ") + field.getName() + "=");
-            code.invokeVirtual(TEXT, append);
+            code.invokeVirtual(STRING_BUILDER, append);
             code.loadThis();
             read(code, field);
-            code.invokeVirtual(TEXT, append);
+            code.invokeVirtual(STRING_BUILDER, append);
         }
         code.push("]");
-        code.invokeVirtual(TEXT, append);
-        code.invokeVirtual(TEXT, Method.getMethod("String toString()"));
+        code.invokeVirtual(STRING_BUILDER, append);
+        code.invokeVirtual(STRING_BUILDER, Method.getMethod("String toString()"));
     }
 
-    /** Boxed: {@link Record} treats a primitive as its wrapper does. */
+    /**
+     * Generates bytecode that reads a record field and boxes it. Boxing is safe because {@link Record} treats a primitive component like its wrapper type.
+     */
     private static void read(GeneratorAdapter code, Handle field) {
         code.visitFieldInsn(GETFIELD, field.getOwner(), field.getName(), field.getDesc());
         code.valueOf(Type.getType(field.getDesc()));
     }
 
-    private static void answer(GeneratorAdapter code, int value, Label otherwise) {
+    private static void emitReturn(GeneratorAdapter code, int value, Label otherwise) {
         code.push(value);
         code.returnValue();
         code.mark(otherwise);

@@ -6,8 +6,7 @@ import org.objectweb.asm.ClassWriter;
 import org.objectweb.asm.tree.ClassNode;
 
 /**
- * Does for Selvedge's own jars, once, what each JVM would do again at its start, and takes out what
- * only compilers read. {@code StagedJarsIT} holds that they behave as they were compiled.
+ * Optimizes Selvedge's own jars for startup. It does the linking that every JVM would otherwise repeat at each start, and removes unused protobuf methods and metadata that only compilers read. {@code StagedJarsIT} verifies that the optimized classes behave like the compiled ones.
  */
 void main(String[] jars) throws IOException {
     var classes = new LinkedHashMap<Path, ClassNode>();
@@ -50,7 +49,7 @@ static byte[] lean(ClassNode type) {
     if (type.recordComponents != null) {
         type.recordComponents.forEach(component -> component.visibleTypeAnnotations = null);
     }
-    var made = new ClassWriter(ClassWriter.COMPUTE_MAXS);
-    type.accept(made);
-    return made.toByteArray();
+    var writer = new ClassWriter(ClassWriter.COMPUTE_MAXS);
+    type.accept(writer);
+    return writer.toByteArray();
 }

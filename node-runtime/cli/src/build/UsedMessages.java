@@ -10,13 +10,17 @@ import org.objectweb.asm.tree.ClassNode;
 import org.objectweb.asm.tree.InvokeDynamicInsnNode;
 import org.objectweb.asm.tree.MethodInsnNode;
 
-/** What protoc generates, less what nobody calls: a dozen ways to parse each message, and so on. */
+/**
+ * Removes the methods that protoc generates but no code calls, such as most of the parse overloads of each message.
+ */
 final class UsedMessages {
-    private static final Set<String> BY_THE_RUNTIME = Set.of("<init>", "<clinit>", "dynamicMethod");
+    private static final Set<String> CALLED_BY_RUNTIME = Set.of("<init>", "<clinit>", "dynamicMethod");
 
     private UsedMessages() {}
 
-    /** Takes those methods out, and gives the interfaces that only named them. */
+    /**
+     * Removes the unused methods from the generated message classes, and returns the {@code OrBuilder} interfaces that are no longer needed.
+     */
     static List<ClassNode> trim(Collection<ClassNode> all) {
         var messages =
                 all.stream()
@@ -28,7 +32,7 @@ final class UsedMessages {
             for (var type : messages) {
                 more |=
                         type.methods.removeIf(method ->
-                                !BY_THE_RUNTIME.contains(method.name)
+                                !CALLED_BY_RUNTIME.contains(method.name)
                                         && !called.contains(type.name + method.name + method.desc));
             }
         }
@@ -41,7 +45,7 @@ final class UsedMessages {
         }
         for (var call : called(all)) {
             if (interfaces.stream().anyMatch(call::contains)) {
-                throw new IllegalStateException("name the message, not its OrBuilder: " + call);
+                throw new IllegalStateException("call the method on the message class instead of its OrBuilder" + " interface, which the build removes: " + call);
             }
         }
         return all.stream().filter(type -> interfaces.contains(type.name)).toList();

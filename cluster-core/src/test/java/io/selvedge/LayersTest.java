@@ -23,7 +23,9 @@ import java.time.Instant;
 import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** What the pure packages must not know. */
+/**
+ * Checks that the pure packages use no Akka, I/O, clocks, randomness or threads, and that their dependencies point in one direction.
+ */
 @AnalyzeClasses(packages = "io.selvedge", importOptions = ImportOption.DoNotIncludeTests.class)
 class LayersTest {
     private static final String MODEL = "io.selvedge.model..";
@@ -40,7 +42,7 @@ class LayersTest {
             pure().should()
                     .dependOnClassesThat()
                     .resideInAnyPackage("akka..", "scala..")
-                    .because("an actor is one of the shells around them, the simulator another");
+                    .because("the same logic must run both inside actors and in the simulator");
 
     @ArchTest
     static final ArchRule PURE_PACKAGES_DO_NO_IO =
@@ -49,7 +51,7 @@ class LayersTest {
                             resideInAnyPackage(
                                             "java.io..", "java.nio.file..", "java.nio.channels..")
                                     .and(not(type(Serializable.class))))
-                    .because("they must run unchanged in the simulator, from one seed");
+                    .because("the pure packages must run unchanged and deterministically in" + " the simulator");
 
     @ArchTest
     static final ArchRule PURE_PACKAGES_KNOW_NO_NETWORK =
@@ -57,7 +59,7 @@ class LayersTest {
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage("java.net..")
-                    .because("addresses are values of the model; sockets are the shell's");
+                    .because("addresses are model values, and sockets belong to the calling actor");
 
     @ArchTest
     static final ArchRule ADDRESSES_ARE_LITERALS =
@@ -69,7 +71,7 @@ class LayersTest {
                             resideInAPackage("java.net..")
                                     .and(not(type(InetAddress.class)))
                                     .and(not(type(UnknownHostException.class))))
-                    .because("only the parsing of literals is borrowed from java.net");
+                    .because("IpAddress may use java.net only to parse address literals");
 
     @ArchTest
     static final ArchRule TIME_IS_AN_ARGUMENT =
@@ -81,7 +83,7 @@ class LayersTest {
                     .callMethod(System.class, "currentTimeMillis")
                     .orShould()
                     .callMethod(System.class, "nanoTime")
-                    .because("a schedule must play the same every time");
+                    .because("a simulated schedule must be reproducible");
 
     @ArchTest
     static final ArchRule RANDOMNESS_IS_AN_ARGUMENT =
@@ -90,14 +92,14 @@ class LayersTest {
                     .belongToAnyOf(Random.class, ThreadLocalRandom.class, SecureRandom.class)
                     .orShould()
                     .callMethod(Math.class, "random")
-                    .because("a seed must lead to the same run every time");
+                    .because("the same seed must always produce the same run");
 
     @ArchTest
     static final ArchRule PURE_PACKAGES_HAVE_NO_THREADS =
             pure().should()
                     .dependOnClassesThat(
                             type(Thread.class).or(resideInAPackage("java.util.concurrent..")))
-                    .because("one thread owns each of their objects: whose is the shell's choice");
+                    .because("each object is confined to one thread, which the caller chooses");
 
     @ArchTest
     static final ArchRule ONLY_WIRE_KNOWS_PROTOBUF =
@@ -107,7 +109,7 @@ class LayersTest {
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(PROTO, "com.google.protobuf..")
-                    .because("bytes are trusted in one place, after it looked at each field");
+                    .because("only the wire package decodes untrusted bytes, and it" + " validates each field");
 
     @ArchTest
     static final ArchRule THE_MODEL_KNOWS_NOTHING_ELSE =
@@ -117,7 +119,7 @@ class LayersTest {
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(WIRE, FABRIC, PLAN, PATHS, REPORT, NODE_CORE)
-                    .because("everything is said in the model's words");
+                    .because("all other packages build on the model");
 
     @ArchTest
     static final ArchRule WIRE_KNOWS_ONLY_THE_MODEL =
@@ -127,7 +129,7 @@ class LayersTest {
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(FABRIC, PLAN, PATHS, REPORT)
-                    .because("records are merged and believed by those who read them");
+                    .because("merging and trust checks belong to the packages that read records");
 
     @ArchTest
     static final ArchRule FABRIC_DOES_NOT_PLAN =
@@ -137,7 +139,7 @@ class LayersTest {
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(PLAN, PATHS, REPORT)
-                    .because("records lead to plans, and nothing leads back");
+                    .because("plans are derived from records, never the reverse");
 
     @ArchTest
     static final ArchRule NOTHING_WAITS_FOR_A_REPORT =
@@ -147,7 +149,7 @@ class LayersTest {
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage(REPORT)
-                    .because("what is reported follows from what was done, never the reverse");
+                    .because("reports describe completed actions and must not influence them");
 
     @ArchTest
     static final ArchRule NOBODY_BELOW_KNOWS_THE_NODE =
@@ -157,7 +159,7 @@ class LayersTest {
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage(NODE_CORE)
-                    .because("what leads to what is said in one place, above them all");
+                    .because("node.core is the top layer, which connects the other packages");
 
     private static GivenClassesConjunction pure() {
         return noClasses()

@@ -12,7 +12,9 @@ import java.time.Clock;
 import java.time.Instant;
 import java.util.Random;
 
-/** What the cores of entities must not know. */
+/**
+ * Checks that the decision logic of the entities does not depend on Akka, I/O, the system clock or a random generator of its own.
+ */
 @AnalyzeClasses(
         packages = "io.selvedge.actors",
         importOptions = ImportOption.DoNotIncludeTests.class)
@@ -43,7 +45,7 @@ class PurityTest {
                             "java.net..",
                             "java.nio.file..",
                             "java.util.concurrent..")
-                    .because("an actor is one of the hosts, a property test another");
+                    .because("the same logic runs both in actors and in property tests");
 
     @ArchTest
     static final ArchRule TIME_AND_CHANCE_ARE_ARGUMENTS =
@@ -57,5 +59,5 @@ class PurityTest {
                     .callMethod(Instant.class, "now")
                     .orShould()
                     .callMethod(System.class, "currentTimeMillis")
-                    .because("a command that is repeated decides the same");
+                    .because("a repeated command must lead to the same decision");
 }

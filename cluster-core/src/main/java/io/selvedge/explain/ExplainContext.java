@@ -9,12 +9,11 @@ import io.selvedge.replication.trust.View;
 import java.util.SortedMap;
 
 /**
- * What a node believes, means to do, and sees.
- *
- * @param paths by the peer's name
- * @param health by the peer's name
- * @param faults what is wrong on the node, by part
- * @param millis now, by the clock of paths and health
+ * A snapshot of one node's view, plan and observed state, from which {@link Explainer} diagnoses connectivity.
+ * @param paths the current path to each peer, by peer name
+ * @param health the probe results of each peer, by peer name
+ * @param faults the current local faults, by component name
+ * @param millis the current time in milliseconds, on the clock that the timestamps in {@code paths} and {@code health} use
  */
 public record ExplainContext(
         View view,

@@ -30,7 +30,9 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Explains one node's way to another, from what the first one knows. */
+/**
+ * Diagnoses connectivity from the local node to another node, using only the local node's state.
+ */
 public final class Explainer {
     private final ExplainContext now;
     private final Believed<NodeGrant> here;
@@ -52,15 +54,14 @@ public final class Explainer {
                         .filter(each -> isConnector(now, each.peer()))
                         .min(Comparator.comparing(each -> isStandby(now, each)))
                         .orElse(null);
-        // Cloud nodes that are no peers themselves are reached through the connector.
+        // Cloud nodes that are not direct peers are reached through the connector.
         this.peer = now.plan().peers().getOrDefault(target, connector);
     }
 
     /**
-     * Explains the way to a node.
-     *
-     * @param target its name or subject, its fabric address, or the address of a pod on it
-     * @throws IllegalArgumentException when that is the asked node itself
+     * Checks each requirement for traffic from the local node to the target node.
+     * @param target the node's name, subject or fabric address, or the address of a pod on the node
+     * @throws IllegalArgumentException if the target is the local node
      */
     public static Explanation explain(ExplainContext now, String target) {
         var self = now.plan().self();
@@ -69,8 +70,8 @@ public final class Explainer {
             return ungranted(
                     self.toString(),
                     target,
-                    "this node holds no grant: none has arrived yet, or its key was revoked",
-                    "enrol it (selvedge enrol node), or wait until it has heard a cloud node");
+                    "this node has no grant: the grant has not arrived yet, or the" + " node's key was revoked",
+                    "enroll the node with 'selvedge enroll node', or wait until it" + " has synchronized with a cloud node");
         }
         var name = here.payload().name();
         var found = find(now.view(), target);
@@ -79,19 +80,21 @@ public final class Explainer {
             return ungranted(
                     name,
                     target,
-                    "%s holds no grant of %s: the two share no Community, or it has yet to hear of it"
+                    ("%s has no grant for %s: the two nodes share no Community, or" + " the grant has not arrived yet")
                             .formatted(name, target),
-                    "ask on a cloud node, which knows all");
+                    "run this command on a cloud node, which stores the grants of all nodes");
         }
         if (found.equals(self)) {
             throw new IllegalArgumentException(
-                    "%s is %s itself: packets between its own pods take no tunnel"
+                    ("%s refers to the local node %s: traffic between pods on the" + " same node does not use a tunnel")
                             .formatted(target, name));
         }
         return new Explainer(now, here, found, there).chain();
     }
 
-    /** The links that a node which holds all records knows of two granted ones without asking. */
+    /**
+     * Returns the grant and Community checks for two nodes, which can be evaluated from records without querying either node. The view must contain the grants of both nodes.
+     */
     public static List<Reached> byRecords(View view, Subject from, Subject to) {
         var here = Objects.requireNonNull(view.grant(from));
         var there = Objects.requireNonNull(view.grant(to));
@@ -103,7 +106,7 @@ public final class Explainer {
                 new Reached(
                         Link.COMMUNITY,
                         State.HOLDS,
-                        "their grants let their pods talk",
+                        "the grants of both nodes allow traffic between their pods",
                         granted.records(),
                         "");
         return List.of(granted, IsolatedPair.of(view, from, to).orElse(allowed));
@@ -134,9 +137,8 @@ public final class Explainer {
     }
 
     /**
-     * Whom a person means.
-     *
-     * @param target a node's name or subject, its fabric address, or the address of a pod on it
+     * Resolves user input to a node, or returns null if no grant in the view matches.
+     * @param target a node's name, subject or fabric address, or the address of a pod on the node
      */
     public static @Nullable Subject find(View view, String target) {
         var address = address(target);
@@ -155,7 +157,9 @@ public final class Explainer {
         return null;
     }
 
-    /** Null when the text is a name. */
+    /**
+     * Parses the text as an IP address, or returns null if it is not one, for example because it is a node name.
+     */
     public static @Nullable IpAddress address(String text) {
         try {
             return IpAddress.parse(text);
@@ -174,7 +178,7 @@ public final class Explainer {
                     Step.FIREWALL,
                     "filter",
                     new Reason(
-                            "no firewall here drops the probes",
+                            "no local firewall drops the probes",
                             allowed == null ? List.of() : allowed.records()));
             step(
                     Link.ROUTE,
@@ -193,14 +197,16 @@ public final class Explainer {
             return true;
         }
         if (here.payload().podCidrs().isEmpty() || there.payload().podCidrs().isEmpty()) {
-            holds(Link.COMMUNITY, "one of them has no pods: the nodes alone talk", List.of());
+            holds(Link.COMMUNITY, "one of the nodes has no pods, so only node-to-node traffic applies", List.of());
             return true;
         }
         links.add(IsolatedPair.seen(now.view(), now.plan().self(), subject()));
         return false;
     }
 
-    /** Why pods of the two may talk; null when they may not. */
+    /**
+     * Returns the reason why traffic between the pods of the two nodes is allowed, or null if it is not allowed.
+     */
     private @Nullable Reason allowance() {
         for (var from : here.payload().podCidrs()) {
             for (var to : there.payload().podCidrs()) {
@@ -216,7 +222,7 @@ public final class Explainer {
         return settings != null
                         && settings.payload().cloud().attaches(here.payload())
                         && !here.payload().isClosedTo(there.payload())
-                ? new Reason("every node with the cloud", List.of(settings.record()))
+                ? new Reason("cloud access is allowed by default", List.of(settings.record()))
                 : null;
     }
 
@@ -224,15 +230,15 @@ public final class Explainer {
         if (peer == null) {
             broken(
                     Link.PATH,
-                    "no connector is known, and no direct way",
+                    "no connector is known and there is no direct path",
                     List.of(),
-                    "name a connector in the Fabric, and see that its node is enrolled");
+                    "add a connector to the Fabric resource and check that its node" + " is enrolled");
             return false;
         }
         var path = now.paths().get(peer.name());
         var planned = peer.reason();
         if (path == null) {
-            unknown(Link.PATH, "planned, not tried yet: " + planned.rule(), planned.records());
+            unknown(Link.PATH, "planned but not attempted yet: " + planned.rule(), planned.records());
         } else if (path.state() == PeerPath.State.UP) {
             var detour = path.way() == Way.RELAY ? detour() : null;
             add(
@@ -250,7 +256,7 @@ public final class Explainer {
             var cause = own != null && own.step() == Step.NODE ? own.words() : null;
             broken(
                     Link.PATH,
-                    "none for %s; %s"
+                    "no path for %s; %s"
                             .formatted(
                                     age(path.sinceMillis()),
                                     cause == null ? planned.rule() : cause),
@@ -260,7 +266,9 @@ public final class Explainer {
         return true;
     }
 
-    /** Why packets take the relay, where a direct path is planned; null where none is missed. */
+    /**
+     * Returns the reason why traffic uses the relay although a direct path is planned, or null if there is no such fallback.
+     */
     private @Nullable String detour() {
         var fault = fault();
         return fault != null && fault.step() == Step.DETOUR ? fault.words() : null;
@@ -269,16 +277,15 @@ public final class Explainer {
     private String way(PeerPath path) {
         return switch (path.way()) {
             case DIRECT -> "direct";
-            case LAN -> "direct, on their LAN";
+            case LAN -> "direct over the LAN";
             case RELAY ->
-                    "by the relay " + (carrier().equals(peer) ? "of the fabric" : carrier().name());
-            case NONE -> "no way";
+                    "relayed through " + (carrier().equals(peer) ? "the fabric" : carrier().name());
+            case NONE -> "no path";
         };
     }
 
     /**
-     * Why there is no tunnel, once that was found. To say before that the peer may be off would
-     * send people to the wrong machine.
+     * Returns the diagnosed cause of the missing tunnel, or a hint to retry while the diagnosis is still running. Guessing that the peer is down could send the operator to the wrong host.
      */
     private String missing() {
         var health = health();
@@ -292,24 +299,26 @@ public final class Explainer {
         var records = carrier.reason().records();
         var fault = now.faults().get(carrier.daemon() == Daemon.RELAY ? "ipsec" : "ipsec-direct");
         if (path != null && path.state() == PeerPath.State.UP) {
-            var stands = "association %s with %s".formatted(listed(path.ikeIds()), carrier.name());
+            var stands = "IKE SA %s with %s".formatted(listed(path.ikeIds()), carrier.name());
             if (fault == null) {
                 holds(Link.IKE, stands, records);
             } else {
                 add(Link.IKE, State.WEAK, stands + "; " + fault, records, "");
             }
         } else if (path == null) {
-            unknown(Link.IKE, "none with %s yet".formatted(carrier.name()), records);
+            unknown(Link.IKE, "no IKE SA with %s yet".formatted(carrier.name()), records);
         } else {
             broken(
                     Link.IKE,
-                    fault == null ? "none with " + carrier.name() : fault,
+                    fault == null ? "no IKE SA with " + carrier.name() : fault,
                     records,
                     fault == null ? missing() : "");
         }
     }
 
-    /** Whose tunnel packets take. */
+    /**
+     * Returns the peer whose tunnel the traffic uses: the target itself or a relay.
+     */
     private PeerPlan carrier() {
         var planned = Objects.requireNonNull(peer);
         var path = now.paths().get(planned.name());
@@ -328,7 +337,7 @@ public final class Explainer {
     private String routes() {
         var by = now.plan().cloud().connector();
         if (!by.isEmpty()) {
-            return "as the cloud's CNI goes to " + listed(by);
+            return "follows the cloud CNI's route to " + listed(by);
         }
         var carrier = carrier();
         var path = now.paths().get(carrier.name());
@@ -345,7 +354,9 @@ public final class Explainer {
                 .collect(Collectors.joining(", "));
     }
 
-    /** A step on this machine: broken when packets were seen to end there. */
+    /**
+     * Adds the result of a check on the local host. The check is broken if the diagnosis found that packets are dropped at this step, or if the component has a fault and the peer is not healthy.
+     */
     private void step(Link link, Step step, String part, Reason well) {
         var fault = fault();
         var own = now.faults().get(part);
@@ -361,7 +372,7 @@ public final class Explainer {
     private void probes() {
         var health = health();
         if (health == null || health.health() == Health.UNKNOWN) {
-            unknown(Link.PROBES, "none has ended lately", List.of());
+            unknown(Link.PROBES, "no probe has completed recently", List.of());
             return;
         }
         boolean never = health.provenAt() == HealthProbeHistory.Proof.NEVER;
@@ -379,10 +390,10 @@ public final class Explainer {
             case DEAD ->
                     broken(
                             Link.PROBES,
-                            never ? "never answered" : "not answered for " + since,
+                            never ? "no probe has ever been answered" : "no probe answered for " + since,
                             List.of(),
                             fault == null ? Explanation.SOUGHT : words);
-            case UNKNOWN -> throw new IllegalStateException("told above");
+            case UNKNOWN -> throw new IllegalStateException("unknown health is handled above");
         }
     }
 
@@ -425,7 +436,7 @@ public final class Explainer {
     }
 
     private void unknown(Link link, String says, List<String> records) {
-        add(link, State.UNKNOWN, says, records, "ask again in some seconds");
+        add(link, State.UNKNOWN, says, records, "try again in a few seconds");
     }
 
     private void broken(Link link, String says, List<String> records, String fix) {

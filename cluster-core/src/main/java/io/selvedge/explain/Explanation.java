@@ -6,16 +6,16 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The chain by which packets of one node's pods reach another's, as the first of them sees it. Each
- * link needs those before it; where one is broken, those that cannot be without it are left out.
+ * The result of diagnosing pod connectivity from one node to another, as seen by the source node. It is a chain of checks (links) in which each check depends on the previous ones. After a failed check, checks that cannot be evaluated are omitted.
  */
 public record Explanation(String from, String to, List<Reached> links) {
-    /** What to do while a search is on that tells the reason. */
-    static final String SOUGHT = "the reason is being looked for: ask again in some seconds";
+    /**
+     * The suggested fix while the diagnosis of a failure is still running.
+     */
+    static final String SOUGHT = "the cause is still being diagnosed: try again in a few seconds";
 
     /**
-     * Of broken links: what is known to stop packets goes before what only follows from that, and
-     * where an end still looks for the reason nobody guesses.
+     * Orders failed checks with the root cause first. A check that is known to block traffic comes before checks that only show its symptoms. Among symptoms, a check whose diagnosis is still running comes before one that only suggests a cause.
      */
     public static final Comparator<Reached> BY_CAUSE =
             Comparator.comparing(Reached::isGuess)
@@ -26,46 +26,70 @@ public record Explanation(String from, String to, List<Reached> links) {
         links = List.copyOf(links);
     }
 
-    /** What packets need, in order. */
+    /**
+     * The requirements for pod traffic between two nodes, in the order in which they are checked.
+     */
     public enum Link {
-        /** Both nodes belong to the fabric. */
+        /**
+         * Both nodes have a grant, so they belong to the fabric.
+         */
         GRANT,
-        /** Their pods may talk. */
+        /**
+         * Traffic between the pods of the two nodes is allowed.
+         */
         COMMUNITY,
-        /** There is a way between them. */
+        /**
+         * A direct or relayed path exists between the nodes.
+         */
         PATH,
-        /** An IKE association stands on it. */
+        /**
+         * An IKE SA is established on the path.
+         */
         IKE,
-        /** No firewall of this machine drops them. */
+        /**
+         * No firewall on the local host drops the packets.
+         */
         FILTER,
-        /** The kernel sends them there. */
+        /**
+         * The kernel routes the packets towards the other node.
+         */
         ROUTE,
-        /** Probes that go as they do are answered. */
+        /**
+         * Probes that take the same path as pod traffic are answered.
+         */
         PROBES
     }
 
-    /** Whether a link bears packets. */
+    /**
+     * The outcome of one connectivity check. {@code HOLDS} means that the check passed.
+     */
     public enum State {
         HOLDS,
-        /** It bears some, or might fail soon. */
+        /**
+         * Traffic passes only partly, or may fail soon.
+         */
         WEAK,
         BROKEN,
-        /** Nobody can say yet. */
+        /**
+         * There is not enough information to evaluate the check yet.
+         */
         UNKNOWN
     }
 
     /**
-     * What is known of a link.
-     *
-     * @param records those that it rests on, each as {@code type subject@version}
-     * @param fix what to do about it; empty while it holds, or where {@code says} tells
+     * The result of one connectivity check.
+     * @param message a description of the result for the operator
+     * @param records the signed records on which the result is based, each as {@code type subject@version}
+     * @param fix the suggested fix; empty if the check passed or {@code message} already contains the fix
      */
     public record Reached(Link link, State state, String says, List<String> records, String fix) {
         public Reached {
             records = List.copyOf(records);
         }
 
-        /** Whether it lacks a tunnel or an answer, and tells no more than where to look for why. */
+        /**
+         * Returns whether this result only reports a missing tunnel or unanswered probes, with a hint about where to look for the cause.
+         */
         boolean isGuess() {
             return !fix.isEmpty() && (link == Link.PATH || link == Link.IKE || link == Link.PROBES);
         }
@@ -74,15 +98,19 @@ public record Explanation(String from, String to, List<Reached> links) {
             return fix.equals(SOUGHT);
         }
 
-        /** The same once packets pass. */
+        /**
+         * Returns a copy marked as passed, for use when a live test has shown that packets get through.
+         */
         public Reached passed() {
-            return new Reached(link, State.HOLDS, "packets pass just now", records, "");
+            return new Reached(link, State.HOLDS, "packets are getting through now", records, "");
         }
 
-        /** The same once packets do not pass. */
+        /**
+         * Returns a copy marked as broken, for use when a live test has shown that packets are lost.
+         */
         public Reached lost() {
             return new Reached(
-                    link, State.BROKEN, "no packet is answered just now; " + says, records, SOUGHT);
+                    link, State.BROKEN, "test packets are not being answered now; " + says, records, SOUGHT);
         }
     }
 }

@@ -13,13 +13,14 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The authority's word on one node, and on those that it may talk to, as a short text: equal on any
- * two nodes that believe the same of it.
+ * Computes a short digest of the authority's records that affect one node: the fabric settings, the node's grant, its Communities and the grants of their members. Two views give the same digest if they contain the same versions of these records.
  */
 public final class GrantDigest {
     private GrantDigest() {}
 
-    /** Of a node as this view has it. */
+    /**
+     * Returns the digest of the settings, grants and Communities that affect the node in the given view, as 16 hex digits.
+     */
     public static String of(View view, Subject node) {
         var records = new TreeSet<String>();
         var settings = view.settings();
@@ -40,7 +41,9 @@ public final class GrantDigest {
         return Digests.shortHex(String.join("\n", records));
     }
 
-    /** All that the authority has to tell a node: on cloud nodes everything, else {@link #of}. */
+    /**
+     * Returns the digest of all settings, grants and Communities that the node should receive. A node in the cloud receives all of them; for an edge the result equals {@link #of}.
+     */
     public static String told(View view, Subject node) {
         var grant = view.grant(node);
         if (grant == null || grant.payload().isEdge()) {
@@ -56,7 +59,9 @@ public final class GrantDigest {
         return Digests.shortHex(String.join("\n", records));
     }
 
-    /** The nodes of the latter view that are {@link #told} something else than in the former. */
+    /**
+     * Returns the nodes in the view {@code after} whose {@link #expectedOn} digest is affected by the changes since the view {@code before}.
+     */
     public static SortedSet<Subject> concerned(View before, View after) {
         var change = after.since(before);
         boolean settings = !Objects.equals(before.settings(), after.settings());

@@ -16,11 +16,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/** Two nodes whose pods may not talk, and what would let them. */
+/**
+ * Explains why traffic between the pods of two nodes is not allowed, and suggests how to allow it.
+ */
 public final class IsolatedPair {
     private IsolatedPair() {}
 
-    /** What a cloud node says of two nodes; empty when their pods may talk. */
+    /**
+     * Returns the failed Community check for two nodes, or empty if traffic between their pods is allowed. The view must contain both grants, as the view of a cloud node does.
+     */
     public static Optional<Reached> of(View view, Subject one, Subject other) {
         var here = grant(view, one).payload();
         var there = grant(view, other).payload();
@@ -32,7 +36,9 @@ public final class IsolatedPair {
                 : Optional.empty();
     }
 
-    /** The link that is broken for whom no rule lets talk. */
+    /**
+     * Builds the failed Community check for two nodes between which no rule allows pod traffic.
+     */
     static Reached seen(View view, Subject one, Subject other) {
         var here = grant(view, one);
         var there = grant(view, other);
@@ -41,9 +47,9 @@ public final class IsolatedPair {
             return new Reached(
                     Link.COMMUNITY,
                     State.BROKEN,
-                    edge.payload().name() + " is closed to the cloud's pods",
+                    edge.payload().name() + " does not allow traffic with pods in the cloud",
                     List.of(edge.record()),
-                    "remove the label %s of that Node".formatted(CloudAccess.LABEL));
+                    "remove the label %s from that Node".formatted(CloudAccess.LABEL));
         }
         var listed = new TreeSet<String>();
         view.communities()
@@ -53,7 +59,7 @@ public final class IsolatedPair {
                     }
                 });
         var are =
-                "%s is in %s, %s in %s"
+                "%s is in %s and %s is in %s"
                         .formatted(
                                 here.payload().name(),
                                 communities(here),
@@ -63,13 +69,13 @@ public final class IsolatedPair {
                 Link.COMMUNITY,
                 State.BROKEN,
                 listed.isEmpty()
-                        ? are + ": their pods may not talk"
-                        : "%s lists both, and their grants do not say so yet: %s"
+                        ? are + ", so traffic between their pods is not allowed"
+                        : ("Community %s lists both nodes, but their grants have not" + " been updated yet: %s")
                                 .formatted(listed, are),
                 List.of(here.record(), there.record()),
                 listed.isEmpty()
                         ? fix(one.cluster(), here.payload(), there.payload())
-                        : "see that the authority runs and that this node hears a cloud node");
+                        : "check that the authority is running and that this node can" + " reach a cloud node");
     }
 
     private static String fix(String cluster, NodeGrant here, NodeGrant there) {
@@ -77,9 +83,9 @@ public final class IsolatedPair {
         var with = alone ? there : here;
         var joins = alone ? here : there;
         return with.communities().isEmpty()
-                ? "make both members of one Community: write one of %s.%s and %1$s.%s, and 'selvedge apply' it, or 'kubectl apply' where Kubernetes has the manifests"
+                ? ("put both nodes in the same Community: write a Community manifest" + " with the members %s.%s and %1$s.%s, then run 'selvedge apply' (or" + " 'kubectl apply' if the manifests are stored in Kubernetes)")
                         .formatted(cluster, here.name(), there.name())
-                : "make both members of one Community: 'selvedge get community %1$s -o yaml > new.yaml', add %2$s.%3$s there, 'selvedge apply -f new.yaml'; where Kubernetes has it, 'kubectl edit community %1$s'"
+                : ("put both nodes in the same Community: run 'selvedge get community" + " %1$s -o yaml > new.yaml', add %2$s.%3$s to the members, then run" + " 'selvedge apply -f new.yaml' (or use 'kubectl edit community" + " %1$s' if it is stored in Kubernetes)")
                         .formatted(with.communities().first(), cluster, joins.name());
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** Why packets of pods pass from one node to another, or do not, in words and with the records. */
+/**
+ * Explains why pod traffic between two nodes does or does not pass, in plain text and with references to the signed records involved.
+ */
 @NullMarked
 package io.selvedge.explain;
 

@@ -7,37 +7,50 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Reads files of which somebody else may have made more than there should be. */
+/**
+ * Reads files with a size limit, so that an unexpectedly large file cannot exhaust memory.
+ */
 public final class BoundedFile {
     private BoundedFile() {}
 
-    /** A text, as {@link #read}; what is no UTF-8 in it becomes U+FFFD. */
+    /**
+     * Reads a whole file as UTF-8 text, with the size limit of {@link #read}. Invalid byte sequences become U+FFFD.
+     */
     public static String text(Path file, int longest) throws IOException {
         return new String(read(file, longest), StandardCharsets.UTF_8);
     }
 
-    /** All of it, unless it is longer than any such file: then it is not what it should be. */
+    /**
+     * Reads a whole file.
+     * @throws IOException if the file is unreadable or larger than {@code maxBytes}
+     */
     public static byte[] read(Path file, int longest) throws IOException {
         try (var in = Files.newInputStream(file)) {
             var bytes = in.readNBytes(longest);
-            if (bytes.length == longest && in.read() >= 0) { // A shorter one may grow meanwhile.
+            if (bytes.length == longest && in.read() >= 0) { // Check only at the limit, because a
+                                                             // smaller file may have grown since the
+                                                             // read.
 
                 throw new IOException(
-                        "%s is longer than %d bytes: it is not what it should be; put the right file there"
+                        ("%s exceeds the limit of %d bytes; check that it is the" + " correct file")
                                 .formatted(file, longest));
             }
             return bytes;
         }
     }
 
-    /** The text that it begins with: of one that is longer, enough to see that it is another. */
+    /**
+     * Returns at most the first {@code maxBytes} bytes of a file as UTF-8 text.
+     */
     public static String beginning(Path file, int longest) throws IOException {
         try (var in = Files.newInputStream(file)) {
             return new String(in.readNBytes(longest), StandardCharsets.UTF_8);
         }
     }
 
-    /** The text that it ends with. */
+    /**
+     * Returns at most the last {@code maxBytes} bytes of a file as UTF-8 text.
+     */
     public static String ending(Path file, int longest) throws IOException {
         try (var in = Files.newInputStream(file)) {
             in.skip(Math.max(0, Files.size(file) - longest));

@@ -14,23 +14,31 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A file that its owner alone may open: a key, a password, a journal. */
+/**
+ * Creates and reads files that only their owner may open, such as keys, passwords and journals.
+ */
 public final class SecretFile {
-    /** More than any key or password has. */
+    /**
+     * The size limit for a key or password file, in bytes.
+     */
     public static final int KEY_MAX = 64 * 1024;
 
     private static final Set<PosixFilePermission> OTHERS =
             PosixFilePermissions.fromString("---rwxrwx");
     private static final int ROOT = 0;
 
-    /** Its line of users says who this process is: the real one, then the effective one. */
+    /**
+     * The process status file. Its {@code Uid:} line lists the real user ID, then the effective one.
+     */
     private static final Path STATUS = Path.of("/proc/self/status");
 
     private static final Pattern EFFECTIVE = Pattern.compile("Uid:\\s+\\d+\\s+(\\d+).*");
 
     private SecretFile() {}
 
-    /** Begins a new one; what was there is removed, and a link is not followed. */
+    /**
+     * Creates a file with mode 0600 and opens it for writing. An existing file is deleted first, and symbolic links are not followed.
+     */
     public static FileChannel create(Path file) throws IOException {
         Files.deleteIfExists(file);
         return FileChannel.open(
@@ -39,7 +47,9 @@ public final class SecretFile {
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     }
 
-    /** Reads a key or a password, without the end of its last line. */
+    /**
+     * Reads a key or password from a private file and strips the surrounding whitespace.
+     */
     public static String text(Path file) throws IOException {
         return text(file, KEY_MAX).strip();
     }
@@ -49,15 +59,17 @@ public final class SecretFile {
         return BoundedFile.text(file, longest);
     }
 
-    /** Reads all of it, unless others may too, or it is longer than any such file. */
+    /**
+     * Reads a whole secret file.
+     * @throws IOException if other users can open the file or it is larger than {@code maxBytes}
+     */
     public static byte[] read(Path file, int longest) throws IOException {
         requirePrivate(file);
         return BoundedFile.read(file, longest);
     }
 
     /**
-     * Takes back what this program made, and an earlier version left open to others: nobody has to
-     * mend that before a node starts.
+     * Removes group and other permissions from a file or directory that Selvedge created. Earlier versions left some of these open, and the operator should not have to fix them before a node can start.
      */
     public static Path reclaim(Path own) throws IOException {
         if (!Files.isSymbolicLink(own) && Files.getPosixFilePermissions(own).removeAll(OTHERS)) {
@@ -69,12 +81,17 @@ public final class SecretFile {
         return own;
     }
 
-    /** Refuses a file or a folder that others can open; a pipe is whoever's made it. */
+    /**
+     * Checks that a file or directory belongs to the current user or root and has no group or other permissions. Special files such as pipes are not checked.
+     * @throws IOException if another user can open the path
+     */
     public static void requirePrivate(Path path) throws IOException {
         requirePrivate(path, self());
     }
 
-    /** The same for a process that runs as this user. */
+    /**
+     * Same as {@link #requirePrivate(Path)}, for a process with the given user ID.
+     */
     static void requirePrivate(Path path, int self) throws IOException {
         boolean folder = Files.isDirectory(path);
         if (!folder && !Files.isRegularFile(path)) {
@@ -84,7 +101,7 @@ public final class SecretFile {
                 && owner != self
                 && owner != ROOT) {
             throw new IOException(
-                    "%s belongs to %s, who can read and change it: chown %s %s"
+                    "%s is owned by user %s, who can read and modify it; run: chown %s %s"
                             .formatted(
                                     path,
                                     Files.getOwner(path).getName(),
@@ -95,7 +112,7 @@ public final class SecretFile {
         open.retainAll(Files.getPosixFilePermissions(path));
         if (!open.isEmpty()) {
             throw new IOException(
-                    "%s is open to others: chmod %s %s".formatted(path, folder ? 700 : 600, path));
+                    "%s is accessible to other users; run: chmod %s %s".formatted(path, folder ? 700 : 600, path));
         }
     }
 
@@ -106,6 +123,6 @@ public final class SecretFile {
                 .filter(Matcher::matches)
                 .mapToInt(line -> Integer.parseUnsignedInt(line.group(1)))
                 .findFirst()
-                .orElseThrow(() -> new IOException(STATUS + " does not say who this process is"));
+                .orElseThrow(() -> new IOException("cannot find the user ID of this process in " + STATUS));
     }
 }

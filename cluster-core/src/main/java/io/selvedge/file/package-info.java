@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Files read whole, none longer than it should be: {@link io.selvedge.file.BoundedFile}. Those that
- * hold secrets are made for their owner alone, and not read once others can open them: {@link
- * io.selvedge.file.SecretFile}.
+ * Reads files safely. {@link io.selvedge.file.BoundedFile} reads a file up to a size limit. {@link io.selvedge.file.SecretFile} creates files that only their owner can access, and rejects secret files that other users can open.
  */
 @NullMarked
 package io.selvedge.file;

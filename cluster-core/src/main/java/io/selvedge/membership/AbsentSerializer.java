@@ -8,22 +8,26 @@ import com.typesafe.config.ConfigUtil;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Stands where {@link EdgeSerializerConfig} took a serializer away. Nothing is bound to it. What
- * other nodes send to every member, whether it listens or not, it reads as {@link #UNHEARD}, and
- * nobody gets that.
+ * A placeholder for an Akka serializer that {@link EdgeSerializerConfig} has disabled on an edge node. No class is bound to the placeholder. Messages that other nodes broadcast to all cluster members are deserialized as {@link #IGNORED_MESSAGE}, which no actor receives.
  */
 public final class AbsentSerializer extends SerializerWithStringManifest {
-    /** Where the numbers stand of those that are absent, by name. */
+    /**
+     * The configuration path that maps the name of each disabled serializer to its original Akka serializer id.
+     */
     static final String IDENTIFIERS = "selvedge.absent-serializers";
 
-    static final String UNHEARD = "for cloud nodes alone";
+    static final String UNHEARD = "ignored: message is for cloud nodes only";
 
-    /** Akka wants each to have a number of its own, below 40 being Akka's. */
+    /**
+     * Generates ids for disabled serializers that have no configured id. Akka requires unique ids and reserves those below 40.
+     */
     private static final AtomicInteger NUMBERS = new AtomicInteger(-2_000_000);
 
     private final int identifier;
 
-    /** Called by Akka, with the serializer's name. */
+    /**
+     * Creates the placeholder for the named serializer. Akka calls this constructor by reflection.
+     */
     public AbsentSerializer(ExtendedActorSystem system, String name) {
         super();
         var config = system.settings().config();
@@ -43,7 +47,7 @@ public final class AbsentSerializer extends SerializerWithStringManifest {
 
     @Override
     public byte[] toBinary(Object message) {
-        throw new UnsupportedOperationException(message.getClass() + " is for cloud nodes alone");
+        throw new UnsupportedOperationException("cannot serialize " + message.getClass() + ": its serializer is enabled only on cloud nodes");
     }
 
     @Override

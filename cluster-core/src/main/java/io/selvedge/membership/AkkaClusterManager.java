@@ -33,32 +33,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The owner of the actor system {@code selvedge}: starts it, joins the cluster, and starts it again
- * whenever it ended, was downed, or holds on to a cluster that the cloud has left. Never ends the
- * JVM.
- *
- * <p>Thread-safe; no method blocks. One thread of its own does the work; only {@link #running} is
- * read by others.
+ * Starts the actor system {@code selvedge} and joins it to the Akka cluster. Restarts the actor system when it terminates, is downed, or remains in a cluster that the cloud nodes have left. Never exits the JVM.
+ * <p>Thread-safe; no method blocks. A dedicated thread does all the work, and other threads read only {@link #running}.
  */
 public final class AkkaClusterManager implements AutoCloseable {
-    /** The name of the actor system, the same on every node: it is part of every address. */
+    /**
+     * The name of the actor system. It is part of every Akka address and must be the same on all nodes.
+     */
     public static final String SYSTEM = "selvedge";
 
     private static final Logger LOG = LoggerFactory.getLogger(AkkaClusterManager.class);
 
-    /** Artery flushes for a second; what takes longer does not end. */
+    /**
+     * The time after which a terminating actor system is considered stuck. Artery needs about one second to flush its messages.
+     */
     private static final Duration TERMINATION_MAX = Duration.ofSeconds(4);
 
-    /** Above what Akka takes to join, or to find that nobody answers. */
+    /**
+     * The interval between a cloud node's attempts to join the cluster. It is longer than Akka needs to join or to detect that no seed node responds.
+     */
     private static final Duration ASK_AGAIN = Duration.ofSeconds(8);
 
     /**
-     * Between two words to other members while members come or go: whom to tell is drawn by lot,
-     * and entities wait until all have seen it. At rest Akka's own interval is long.
+     * The Akka gossip interval while members are joining or leaving. Akka's own interval is long and gossip targets are random, but entities must wait until all members have seen the change.
      */
     private static final Duration HURRY = Duration.ofMillis(200);
 
-    /** So long after the last change: who does not answer keeps the others from agreeing. */
+    /**
+     * The longest time for which gossip stays accelerated after a membership change. The limit is needed because an unresponsive member prevents convergence.
+     */
     private static final Duration HURRY_MAX = Duration.ofSeconds(10);
 
     private final ClusterSettings settings;
@@ -68,8 +71,10 @@ public final class AkkaClusterManager implements AutoCloseable {
     private final Config config;
     private final SilentNodes silentNodes = new SilentNodes();
 
-    /** Its priority is that of all threads that it leads to: what moves packets goes first. */
-    @SuppressWarnings("ThreadPriorityCheck") // a share of the time; nothing rests on an order
+    /**
+     * The manager's thread. It has the lowest priority, which all Akka threads inherit, so that packet forwarding gets the CPU first.
+     */
+    @SuppressWarnings("ThreadPriorityCheck") // affects only the CPU share, not correctness
     private final ScheduledExecutorService thread =
             Executors.newSingleThreadScheduledExecutor(
                     Thread.ofPlatform()
@@ -105,7 +110,9 @@ public final class AkkaClusterManager implements AutoCloseable {
         this.backoff = timings.restart();
     }
 
-    /** Begins to start the plane. It joins nothing before the first {@link #update}. */
+    /**
+     * Starts the actor system asynchronously. The node does not join a cluster before the first call to {@link #update}.
+     */
     public static AkkaClusterManager start(
             ClusterSettings settings,
             ClusterTimings timings,
@@ -119,9 +126,8 @@ public final class AkkaClusterManager implements AutoCloseable {
     }
 
     /**
-     * Whom to ask for the cluster from now on, as the records say.
-     *
-     * @param cloud the fabric addresses of all cloud nodes
+     * Updates the seed nodes through which this node joins the Akka cluster.
+     * @param cloud the fabric addresses of all cloud nodes, according to the current records
      */
     public void update(List<IpAddress> cloud) {
         mailboxes.joins().exempt(cloud);
@@ -134,36 +140,39 @@ public final class AkkaClusterManager implements AutoCloseable {
         });
     }
 
-    /** The members as this node sees them now; empty while it is in no cluster. */
+    /**
+     * Returns the Akka cluster members as this node currently sees them, or an empty list if the node has not joined a cluster.
+     */
     public List<ClusterMember> members() {
         var current = running;
         return current == null ? List.of() : ClusterMember.seenBy(current.system());
     }
 
-    /** Of all its actor systems, one after the other. */
+    /**
+     * Returns the mailbox counters, which are shared across restarts of the actor system.
+     */
     public Mailboxes mailboxes() {
         return mailboxes;
     }
 
-    /** Since when the present actor system runs; zero while there is none. */
+    /**
+     * Returns how long the current actor system has been running, or zero if none is running.
+     */
     public Duration uptime() {
         var current = running;
         return current == null ? Duration.ZERO : current.age();
     }
 
     /**
-     * Asks the {@link RemoteQueryService} of another node, which may be cut off or not care to
-     * answer.
-     *
-     * @param node its fabric address
-     * @return fails when there is no answer in time, with an {@link IllegalStateException} where
-     *     one can not be had
+     * Sends a query to the {@link RemoteQueryService} of another node. That node may be unreachable or may ignore the query.
+     * @param node the fabric address of the node to query
+     * @return the reply; fails on timeout, or with an {@link IllegalStateException} if the local actor system is not running or the two nodes use different CAs
      */
     public CompletionStage<String> ask(IpAddress node, String line, Duration patience) {
         var current = running;
         if (current == null) {
             return CompletableFuture.failedFuture(
-                    new IllegalStateException("the cluster plane is starting"));
+                    new IllegalStateException("this node has not joined the Akka cluster yet because its" + " actor system is starting"));
         }
         var answers = address(node) + "/user/" + RemoteQueryService.NAME;
         var door = new InetSocketAddress(node.toInetAddress(), settings.port());
@@ -173,28 +182,32 @@ public final class AkkaClusterManager implements AutoCloseable {
                         current.system().classicSystem().actorSelection(answers), line, patience);
         return silentNodes
                 .await(door, asked.toCompletableFuture())
-                // An actor system that ends meanwhile takes its own clock along.
+                // Akka's own timeout never fires if the actor system terminates in the meantime.
                 .orTimeout(patience.toMillis() * 2, TimeUnit.MILLISECONDS)
                 .thenApply(String.class::cast)
                 .exceptionallyComposeAsync(
                         silent -> CompletableFuture.failedFuture(known(door, silent)),
-                        look -> Thread.ofVirtual().name("stranger").start(look));
+                        look -> Thread.ofVirtual().name("ca-mismatch-check").start(look));
     }
 
     private Throwable known(InetSocketAddress door, Throwable silent) {
         return new CaMismatchDetector(settings.stores()).answersAt(door)
                 ? new IllegalStateException(
-                        "its certificate is of another CA than this node's; see 'The CA is lost' in docs/authority-backup.md",
+                        "the remote node's certificate was issued by a different CA" + " than this node's; see 'The CA is lost' in" + " docs/authority-backup.md",
                         silent)
                 : silent;
     }
 
-    /** Ends the present actor system as a crash would; it comes back. */
+    /**
+     * Terminates the current actor system to simulate a crash. The manager then restarts the actor system.
+     */
     public void kill() {
-        onThread(() -> restart("it was killed"));
+        onThread(() -> restart("termination was requested"));
     }
 
-    /** Ends the plane for good, without waiting for it. */
+    /**
+     * Stops the actor system permanently, without waiting for it to terminate.
+     */
     @Override
     public void close() {
         onThread(() -> {
@@ -211,7 +224,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         try {
             thread.execute(step);
         } catch (RejectedExecutionException alreadyClosed) {
-            LOG.debug("the cluster plane is closed");
+            LOG.debug("ignoring a task because the Akka cluster manager is closed");
         }
     }
 
@@ -220,10 +233,10 @@ public final class AkkaClusterManager implements AutoCloseable {
             return;
         }
         try (var _ = new ServerSocket(0, 1, settings.fabricAddress().toInetAddress())) {
-            LOG.debug("the fabric address {} is there", settings.fabricAddress());
+            LOG.debug("fabric address {} is available", settings.fabricAddress());
         } catch (IOException notYet) {
             LOG.warn(
-                    "the cluster plane cannot start on {} yet: {}",
+                    "cannot start the Akka actor system on {} yet: {}",
                     settings.fabricAddress(),
                     notYet.getMessage());
             startLater();
@@ -247,11 +260,12 @@ public final class AkkaClusterManager implements AutoCloseable {
                                 return CompletableFuture.completedFuture(Done.getInstance());
                             });
             join();
-            // Behind an update that waits: others take their time to answer, and so does a tenant.
+            // Queued so that a pending seed update runs first: both the join and the component's
+            // startup are slow.
             onThread(() -> moveIn(current));
         } catch (RuntimeException failed) {
-            // A shell: whatever keeps Akka from starting (port taken, no stores), try again.
-            LOG.warn("the cluster plane cannot start on {}", settings.fabricAddress(), failed);
+            // Retry on any startup failure, such as a port in use or missing key stores.
+            LOG.warn("failed to start the Akka actor system on {}", settings.fabricAddress(), failed);
             startLater();
         }
     }
@@ -273,7 +287,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         try {
             tenant.moveIn(current.system());
         } catch (RuntimeException failed) {
-            LOG.warn("the tenant of the cluster plane cannot move in", failed);
+            LOG.warn("failed to start the cluster component; restarting the actor system", failed);
             terminate();
         }
     }
@@ -329,12 +343,12 @@ public final class AkkaClusterManager implements AutoCloseable {
             wellNanos = System.nanoTime();
         } else if (System.nanoTime() - wellNanos > timings.rejoinAfter().toNanos()) {
             wellNanos = System.nanoTime();
-            restart("the cloud answers but is no member any more; joining afresh");
+            restart("a cloud node is reachable but is no longer a member of this node's cluster");
         }
     }
 
     private void gather(RunningSystem current) {
-        // Whether a tenant may form a cluster changes with time.
+        // Retry periodically, because the result of mayForm() changes over time.
         if (System.nanoTime() - askedNanos > ASK_AGAIN.toNanos()) {
             join();
         }
@@ -366,7 +380,7 @@ public final class AkkaClusterManager implements AutoCloseable {
         var current = running;
         if (current != null && current.isMember() && !current.knows(by)) {
             backoff = backoff.reset();
-            restart("the cloud has formed a new cluster; joining that");
+            restart("the cloud nodes have formed a new cluster");
         }
     }
 
@@ -375,7 +389,7 @@ public final class AkkaClusterManager implements AutoCloseable {
     }
 
     private void restart(String cause) {
-        LOG.info("restarting the cluster plane: {}", cause);
+        LOG.info("restarting the Akka actor system: {}", cause);
         terminate();
     }
 
@@ -394,17 +408,16 @@ public final class AkkaClusterManager implements AutoCloseable {
     }
 
     /**
-     * Artery waits for all its streams, and now and then for one that never ends: then the system
-     * would never end either, and hold its port. Its terminator goes on when told that all ended.
+     * Forces a stuck actor system to terminate. Artery waits for all its streams to complete, and occasionally a stream never does, which would leave the port bound forever. Sending {@code Done} to the remoting terminator makes the shutdown continue.
      */
     private void release(RunningSystem ending) {
         if (ending.equals(running)) {
-            LOG.warn("the cluster plane does not end by itself; ending its streams");
+            LOG.warn("the Akka actor system did not terminate in time; forcing remoting to stop");
             ending.system()
                     .classicSystem()
                     .actorSelection("/system/remoting-terminator")
                     .tell(Done.getInstance(), ActorRef.noSender());
-            releaseLater(ending); // On a busy machine it may not have begun to wait yet.
+            releaseLater(ending); // On a busy host the terminator may not be waiting yet.
         }
     }
 }

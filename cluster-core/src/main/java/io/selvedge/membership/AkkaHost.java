@@ -4,11 +4,15 @@ package io.selvedge.membership;
 
 import io.selvedge.model.IpAddress;
 
-/** The fabric address of a node as the host of an address of Akka's, which is a URI. */
+/**
+ * Converts between a node's fabric address and the host part of an Akka address, which is a URI.
+ */
 public final class AkkaHost {
     private AkkaHost() {}
 
-    /** One of IPv6 stands in brackets (RFC 3986). */
+    /**
+     * Formats an address as a URI host. An IPv6 address is enclosed in brackets (RFC 3986).
+     */
     public static String of(IpAddress node) {
         return node.isV6() ? "[" + node + "]" : node.toString();
     }

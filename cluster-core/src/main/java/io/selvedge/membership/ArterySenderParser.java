@@ -14,8 +14,7 @@ import java.util.Objects;
 import javax.net.ssl.SSLException;
 
 /**
- * Reads whom the messages of one connection of Artery name as their senders. That is a preamble,
- * and then frames, each after its length. Owned by one thread at a time.
+ * Extracts the claimed sender of each message from the byte stream of one Akka Artery connection. The stream consists of a preamble followed by length-prefixed frames. Not thread-safe.
  */
 final class ArterySenderParser {
     private static final int PREAMBLE_SIZE = 5;
@@ -35,9 +34,8 @@ final class ArterySenderParser {
     }
 
     /**
-     * The hosts that are named by the frames which these bytes complete.
-     *
-     * @throws SSLException for what no Artery sends
+     * Consumes the bytes and returns the sender hosts of the frames that they complete.
+     * @throws SSLException if the bytes are not a valid Artery stream
      */
     List<String> read(ByteBuffer bytes) throws SSLException {
         var hosts = new ArrayList<String>();
@@ -58,13 +56,15 @@ final class ArterySenderParser {
         }
         int next = part == Part.LENGTH ? whole.getInt() : Integer.BYTES;
         if (next < 1 || next > frameMax) {
-            throw new SSLException("no frame has " + next + " bytes");
+            throw new SSLException("invalid Artery frame length: " + next + " bytes");
         }
         part = part == Part.LENGTH ? Part.FRAME : Part.LENGTH;
         begun = ByteBuffer.allocate(next);
     }
 
-    /** By the parsers that Artery itself will use. */
+    /**
+     * Adds the frame's sender host, if any, to {@code hosts}. Uses Artery's own header parser, so that Artery later sees the same sender.
+     */
     private static void sender(ByteBuffer frame, List<String> hosts) throws SSLException {
         try {
             var header = HeaderBuilder.in(NoInboundCompressions$.MODULE$);
@@ -75,7 +75,7 @@ final class ArterySenderParser {
                                 URI.create(header.senderActorRefPath()).getHost(), ""));
             }
         } catch (RuntimeException unreadable) {
-            throw new SSLException("a frame's sender cannot be read", unreadable);
+            throw new SSLException("failed to parse the sender of an Artery frame", unreadable);
         }
     }
 }

@@ -21,14 +21,14 @@ import org.slf4j.LoggerFactory;
 import scala.Option;
 
 /**
- * Artery's TLS, as {@link CurrentTls} has it. A message's envelope may name no sender but the node
- * whose certificate it came under, unless that is a cloud node, which passes on those of others.
- * Akka makes it, by its name.
+ * Provides TLS engines for Akka Artery and prevents sender spoofing. The sender of each message must match the peer's certificate, unless the peer is a cloud node, which forwards messages from other nodes. Certificates come from {@link CurrentTls}. Akka instantiates this class by name.
  */
 public final class ArteryTls implements SSLEngineProvider {
     private static final Logger LOG = LoggerFactory.getLogger(ArteryTls.class);
 
-    /** Of a certificate's other names (RFC 5280, 4.2.1.6). */
+    /**
+     * The tag of an IP address among a certificate's subject alternative names (RFC 5280, 4.2.1.6).
+     */
     private static final int IP_ADDRESS = 7;
 
     private final CurrentTls tls;
@@ -68,9 +68,9 @@ public final class ArteryTls implements SSLEngineProvider {
                         var proven = peer(engine.getSession());
                         if (!claimed.equals(proven) && !forwards.test(proven)) {
                             LOG.warn(
-                                    "{} speaks in another's name on the cluster plane, and is hung up on: if that goes on, 'selvedge revoke' it",
+                                    "closing the Akka connection from {}, which sent a" + " message with a forged sender; if this continues," + " revoke the node with 'selvedge revoke'",
                                     proven);
-                            throw new SSLException(proven + " is not the sender that it names");
+                            throw new SSLException("node " + proven + " sent a message whose sender does not match its certificate");
                         }
                     }
                 });
@@ -86,7 +86,7 @@ public final class ArteryTls implements SSLEngineProvider {
                     .filter(name -> name.getFirst().equals(IP_ADDRESS))
                     .map(name -> AkkaHost.of(IpAddress.parse(name.get(1).toString())))
                     .findFirst()
-                    .orElseThrow(() -> new SSLException("its certificate has no fabric address"));
+                    .orElseThrow(() -> new SSLException("the peer's certificate contains no fabric address"));
         } catch (CertificateParsingException unreadable) {
             throw new SSLException(unreadable);
         }
@@ -97,7 +97,9 @@ public final class ArteryTls implements SSLEngineProvider {
         return TlsContexts.client(tls.get(), host, port);
     }
 
-    /** The handshake has seen to all. */
+    /**
+     * Accepts every session, because the TLS handshake has already verified the peer.
+     */
     @Override
     public Option<Throwable> verifyClientSession(String host, SSLSession session) {
         return Option.empty();

@@ -13,12 +13,16 @@ import javax.net.ssl.SSLSocket;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells nodes that are silent from those that nobody here can talk to. */
+/**
+ * Detects whether a node fails to reply because its certificate was issued by a different CA than this node's.
+ */
 record CaMismatchDetector(TlsStores stores) {
     private static final Logger LOG = LoggerFactory.getLogger(CaMismatchDetector.class);
     private static final int PATIENCE_MILLIS = 1_000;
 
-    /** Whether who answers there, soon, has a certificate of another CA than this node's. */
+    /**
+     * Attempts a TLS handshake with the node and returns whether its certificate is untrusted. Returns false if the node does not respond in time.
+     */
     boolean answersAt(InetSocketAddress node) {
         try (var socket = new Socket()) {
             socket.connect(node, PATIENCE_MILLIS);
@@ -35,12 +39,14 @@ record CaMismatchDetector(TlsStores stores) {
         }
     }
 
-    /** A handshake may be drawn out for as long as the other likes. */
+    /**
+     * Closes the socket to abort a handshake, which the peer could otherwise prolong indefinitely.
+     */
     private static void close(Socket socket) {
         try {
             socket.close();
         } catch (IOException closedBefore) {
-            LOG.atDebug().setCause(closedBefore).log("not closed");
+            LOG.atDebug().setCause(closedBefore).log("failed to close the socket");
         }
     }
 }

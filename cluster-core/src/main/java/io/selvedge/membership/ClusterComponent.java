@@ -10,19 +10,24 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What lives in a cluster plane's actor system beside membership: on cloud nodes the authority's
- * entities. Called by the plane's one thread, each time anew when the system starts again.
+ * A component that runs in a node's clustered actor system, such as the authority's entities on cloud nodes. The thread of {@link AkkaClusterManager} starts the component again after every restart of the actor system.
  */
 public interface ClusterComponent {
-    /** Nobody: the actor system is a member of the cluster, and no more. */
+    /**
+     * An empty component: the actor system only joins the cluster.
+     */
     ClusterComponent NONE = new ClusterComponent() {};
 
-    /** Laid over the plane's own settings. */
+    /**
+     * Returns the Akka configuration that this component needs. It overrides the node's cluster configuration.
+     */
     default Config settings() {
         return ConfigFactory.empty();
     }
 
-    /** Of Akka's kind, which the node has for it beside its own. */
+    /**
+     * Returns the Akka cluster roles that this component adds to the node's own roles.
+     */
     default List<String> roles() {
         return List.of();
     }
@@ -33,18 +38,21 @@ public interface ClusterComponent {
      */
     default void spawn(ActorContext<?> guardian) {}
 
-    /** Starts what lives here; it ends with the system. If this throws, the system ends. */
+    /**
+     * Starts the component's actors, which stop with the actor system. If this method throws, the actor system is terminated.
+     */
     default void moveIn(ActorSystem<?> system) {}
 
     /**
-     * Whether this node may form a cluster, should it be the one to do so and nobody answer. A node
-     * that is cut off from a cluster must not form another beside it. May wait for seconds.
+     * Returns whether this node may form a new Akka cluster if it is the first seed node and no other seed node responds. A node that is partitioned from an existing cluster must not form a second cluster. May block for several seconds.
      */
     default boolean mayForm() {
         return true;
     }
 
-    /** This one and another beside it, moved in after it. */
+    /**
+     * Returns a component that starts this component and then {@code other}.
+     */
     default ClusterComponent and(ClusterComponent other) {
         var first = this;
         return new ClusterComponent() {

@@ -8,11 +8,15 @@ import io.selvedge.model.Role;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Renders the configuration of the actor system {@code selvedge} of one node. */
+/**
+ * Builds the Akka configuration for a node's actor system {@code selvedge}.
+ */
 public final class ClusterConfig {
     private ClusterConfig() {}
 
-    /** The tenant's settings over the node's over ours (see {@code reference.conf}) over Akka's. */
+    /**
+     * Merges the configuration. In order of precedence: the component's settings, the node's settings, Selvedge's defaults in {@code reference.conf}, and Akka's defaults.
+     */
     public static Config render(ClusterSettings settings, ClusterComponent tenant) {
         var akkas = ConfigFactory.defaultReference();
         boolean hostsAuthority = settings.isCloud() && !tenant.equals(ClusterComponent.NONE);
@@ -48,6 +52,6 @@ public final class ClusterConfig {
                                 .toList(),
                         "akka.cluster.multi-data-center.self-data-center",
                         settings.dataCenter()),
-                "cluster plane of " + settings.fabricAddress());
+                "Akka cluster settings of " + settings.fabricAddress());
     }
 }

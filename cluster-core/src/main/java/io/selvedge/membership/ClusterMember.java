@@ -9,10 +9,9 @@ import java.util.List;
 import java.util.stream.StreamSupport;
 
 /**
- * A member of the cluster as one node sees it.
- *
- * @param address {@code host:port} of its fabric address
- * @param status Akka's word: Joining, WeaklyUp, Up, Leaving, Exiting, Down
+ * A member of the Akka cluster, as seen by one node.
+ * @param address the member's fabric address and port, as {@code host:port}
+ * @param status the Akka member status: Joining, WeaklyUp, Up, Leaving, Exiting or Down
  */
 public record ClusterMember(String address, String status, String dataCenter, boolean reachable) {
 
@@ -33,8 +32,7 @@ public record ClusterMember(String address, String status, String dataCenter, bo
     }
 
     /**
-     * Akka reports other data centers as a whole: one is unreachable as soon as one of its members
-     * is. This node's own heartbeats, if it sends any there, tell the members apart.
+     * Returns whether a member is reachable. Akka reports another data center as unreachable as soon as one of its members is, so this method also consults this node's cross-data-center heartbeats, if it sends any to the member.
      */
     private static boolean isReachable(Cluster cluster, Member member) {
         var state = cluster.state();

@@ -10,9 +10,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What makes one node's cluster plane differ from another's.
- *
- * @param dataCenter {@value #CLOUD} on cloud nodes, else the node's site
+ * The node-specific settings for joining the Akka cluster.
+ * @param dataCenter the Akka data center: {@value #CLOUD} on cloud nodes, otherwise the node's site
  */
 public record ClusterSettings(
         IpAddress fabricAddress,
@@ -20,23 +19,25 @@ public record ClusterSettings(
         String dataCenter,
         SortedSet<Role> roles,
         TlsStores stores) {
-    /** The data center of all cloud nodes; no site may bear the name. */
+    /**
+     * The Akka data center of all cloud nodes. No site may have this name.
+     */
     public static final String CLOUD = "cloud";
 
     public ClusterSettings {
         roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
         if (dataCenter.isBlank()) {
-            throw new IllegalArgumentException("a node of the cluster needs a data center");
+            throw new IllegalArgumentException("the Akka data center of a node must not be blank");
         }
         if (dataCenter.equals(CLOUD) != roles.contains(Role.CLOUD)) {
             throw new IllegalArgumentException(
-                    "the data center '%s' is for nodes of role cloud alone; name the site otherwise"
+                    ("the data center name '%s' is reserved for nodes with the role" + " cloud; choose a different site name")
                             .formatted(CLOUD));
         }
     }
 
     /**
-     * As a node's grant says. Who holds the authority is a cloud node; every edge is in its site.
+     * Derives the settings from a node's grant. A node that runs the authority is a cloud node, an edge is in the data center of its site, and a cloud agent has a data center of its own.
      */
     public static ClusterSettings of(NodeGrant grant, int port, TlsStores stores) {
         var roles = new TreeSet<>(grant.roles());

@@ -7,7 +7,9 @@ import com.typesafe.config.ConfigFactory;
 import io.selvedge.model.Backoff;
 import java.time.Duration;
 
-/** How patient a cluster plane is: the part of {@code selvedge.cluster} that is not Akka's. */
+/**
+ * The poll interval, restart backoff and rejoin timeout of {@link AkkaClusterManager}, read from {@code selvedge.cluster}.
+ */
 public record ClusterTimings(Duration pollInterval, Backoff restart, Duration rejoinAfter) {
     public ClusterTimings {
         if (pollInterval.isNegative() || pollInterval.isZero()) {

@@ -21,7 +21,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import scala.Option;
 
-/** One of {@link Mailboxes}, as Akka makes them. Its own bounded ones count nothing. */
+/**
+ * A bounded Akka mailbox type that reports queued and dropped messages to {@link Mailboxes}. Akka's own bounded mailboxes have no counters.
+ */
 public final class CountedMailbox
         implements MailboxType, ProducesMessageQueue<CountedMailbox.Messages> {
     private final Mailboxes all;
@@ -35,7 +37,9 @@ public final class CountedMailbox
         return new Messages(all);
     }
 
-    /** Akka's guardians take none without that mark; no sender ever waits here. */
+    /**
+     * The bounded message queue of one actor. It is marked as unbounded because Akka's guardian actors require that marker, and it never blocks a sender.
+     */
     static final class Messages implements MessageQueue, UnboundedMessageQueueSemantics {
         private final Queue<Envelope> queue = new ConcurrentLinkedQueue<>();
         private final AtomicInteger size = new AtomicInteger();

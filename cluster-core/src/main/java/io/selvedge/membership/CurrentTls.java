@@ -11,8 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS by a node's stores as they are now: ask for each connection, and a renewed certificate needs
- * no restart. Stores that cannot be read leave the last good ones. Thread-safe.
+ * Supplies a TLS context that is reloaded when the node's key store changes. Call {@link #get} for each connection, so that a renewed certificate takes effect without a restart. If the stores cannot be read, the last valid context remains in use. Thread-safe.
  */
 public final class CurrentTls implements Supplier<SSLContext> {
     private static final Logger LOG = LoggerFactory.getLogger(CurrentTls.class);
@@ -30,13 +29,13 @@ public final class CurrentTls implements Supplier<SSLContext> {
     @Override
     public synchronized SSLContext get() {
         try {
-            var latest = Files.getLastModifiedTime(stores.keyStore()); // which is written last
+            var latest = Files.getLastModifiedTime(stores.keyStore()); // written last on renewal
             if (!latest.equals(written)) {
                 context = TlsContexts.of(stores);
                 written = latest;
             }
         } catch (IOException unreadable) {
-            LOG.warn("TLS goes on with what it has: {}", unreadable.toString());
+            LOG.warn("failed to reload the TLS stores; continuing with the previous certificate: {}", unreadable.toString());
         }
         return context;
     }

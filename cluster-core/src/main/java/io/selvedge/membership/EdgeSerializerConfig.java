@@ -10,9 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 
 /**
- * An actor system's configuration without the serializers that only the authority needs. Akka loads
- * all that the class path offers when a system starts, and Jackson and the rest with them:
- * megabytes on an edge, for nothing.
+ * Disables the Akka serializers that only the authority needs. At startup Akka loads every serializer on the class path, together with libraries such as Jackson, which wastes megabytes of memory on an edge node.
  */
 public final class EdgeSerializerConfig {
     private static final String SERIALIZERS = "akka.actor.serializers";
@@ -37,7 +35,8 @@ public final class EdgeSerializerConfig {
     public static Config of(Config full) {
         var dropped = new HashSet<String>();
         var trimmed = new HashMap<String, Object>();
-        // Akka lays what it is given over its defaults: a name can be given away, but not taken.
+        // Akka merges this configuration over its defaults, so a serializer can be replaced but not
+        // removed.
         for (var serializer : full.getConfig(SERIALIZERS).root().entrySet()) {
             var name = serializer.getKey();
             var type = serializer.getValue().unwrapped().toString();

@@ -8,12 +8,16 @@ import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSession;
 
-/** An engine of TLS that shows what it has decrypted to a watcher, before anybody else gets it. */
+/**
+ * An {@link SSLEngine} wrapper that passes decrypted data to an inspector before the caller receives the data.
+ */
 final class InspectingSslEngine extends SSLEngine {
     private final SSLEngine engine;
     private final Watcher watcher;
 
-    /** Ends the connection by throwing. */
+    /**
+     * Inspects decrypted data. An inspector closes the connection by throwing an exception.
+     */
     @FunctionalInterface
     interface Watcher {
         void see(ByteBuffer plain) throws SSLException;
@@ -24,7 +28,9 @@ final class InspectingSslEngine extends SSLEngine {
         this.watcher = watcher;
     }
 
-    /** Fills the first buffer alone: Akka has one. */
+    /**
+     * Decrypts into the first destination buffer only, because Akka always passes a single buffer.
+     */
     @Override
     public SSLEngineResult unwrap(ByteBuffer from, ByteBuffer[] to, int offset, int length)
             throws SSLException {

@@ -12,9 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * How often a node may ask whether it can join. For each answer Akka walks all its settings, which
- * costs as much as dozens of other messages; who gets none asks again. Goes by the sender that a
- * message names, which {@link ArteryTls} proves. Thread-safe.
+ * Rate-limits Akka cluster join requests ({@code InitJoin}) per node. Akka compares its whole configuration for each request, which costs as much as dozens of other messages. A node whose request is dropped retries. Nodes are identified by the message's sender, which {@link ArteryTls} authenticates. Thread-safe.
  */
 final class JoinRateLimiter {
     private final KeyedLimiter<String> requests =
@@ -22,7 +20,9 @@ final class JoinRateLimiter {
 
     private Set<String> cloud = Set.of();
 
-    /** Entities wait for these to join. */
+    /**
+     * Exempts the given cloud nodes from the rate limit, because entities wait for these nodes to join.
+     */
     synchronized void exempt(List<IpAddress> nodes) {
         cloud = nodes.stream().map(AkkaHost::of).collect(Collectors.toSet());
     }

@@ -14,12 +14,12 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
- * The mailboxes of one actor system: each bounded, all counted together. What comes from outside is
- * limited before it gets here, so one fills only when its actor does not work; and an actor that
- * has missed a message cannot be trusted, so the owner of the system starts it anew. Thread-safe.
+ * Bounds the mailboxes of an actor system and counts their queued and dropped messages. External input is rate-limited earlier, so a mailbox fills up only if its actor is stuck. An actor that has lost a message is unreliable, so the owner of the actor system then restarts it. Thread-safe.
  */
 public final class Mailboxes extends Setup {
-    /** Some for each of ten thousand peers. */
+    /**
+     * The capacity of each mailbox, which allows several messages from each of ten thousand peers.
+     */
     static final int CAPACITY = 65_536;
 
     private final LongAdder waiting = new LongAdder();
@@ -28,15 +28,15 @@ public final class Mailboxes extends Setup {
     private final Consumer<String> full;
 
     /**
-     * @param full told the path of an actor when its mailbox first has no room, by who sends
+     * Creates a monitor with all counters at zero.
+     * @param onOverflow receives the path of an actor the first time its mailbox overflows; called on the sender's thread
      */
     public Mailboxes(Consumer<String> full) {
         this.full = full;
     }
 
     /**
-     * For an actor system of these settings, whose actors have such mailboxes unless they ask for
-     * others.
+     * Returns an actor system setup with the given settings, in which actors use counted mailboxes by default.
      */
     public ActorSystemSetup setup(Config settings) {
         var type = CountedMailbox.class.getName();
@@ -45,7 +45,7 @@ public final class Mailboxes extends Setup {
                         Map.of(
                                 "akka.actor.default-mailbox.mailbox-type",
                                 type,
-                                // What Akka's own ask for, the cluster's daemon among them.
+                                // Used by Akka's internal actors, including the cluster daemon.
                                 "akka.actor.mailbox.unbounded-queue-based.mailbox-type",
                                 type,
                                 "akka.actor.typed.default-mailbox.mailbox-type",
@@ -53,12 +53,16 @@ public final class Mailboxes extends Setup {
         return ActorSystemSetup.create(BootstrapSetup.create(ours.withFallback(settings)), this);
     }
 
-    /** Messages in all of them. */
+    /**
+     * Returns the total number of messages queued in all mailboxes.
+     */
     public long waiting() {
         return waiting.sum();
     }
 
-    /** Messages that found no room. */
+    /**
+     * Returns the number of messages dropped because a mailbox was full.
+     */
     public long shed() {
         return shed.sum();
     }

@@ -16,9 +16,7 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Believes whom a CA has signed, whatever the clock says here or said there: each certificate is
- * looked at as of its own last moment. So a node whose certificate ran out in a cut can be given a
- * new one.
+ * Trusts certificates signed by the fabric's CA regardless of the current time, by validating each certificate as of its own expiry date. This lets a node renew a certificate that expired while the node was disconnected.
  */
 final class NoExpiryTrustManager extends X509ExtendedTrustManager {
     private final Set<TrustAnchor> anchors;
@@ -31,7 +29,7 @@ final class NoExpiryTrustManager extends X509ExtendedTrustManager {
         try {
             var parameters = new PKIXBuilderParameters(anchors, null);
             parameters.setDate(chain[0].getNotAfter());
-            parameters.setRevocationEnabled(false); // records say who is revoked
+            parameters.setRevocationEnabled(false); // records handle revocation
             var trust = TrustManagerFactory.getInstance("PKIX");
             trust.init(new CertPathTrustManagerParameters(parameters));
             return (X509ExtendedTrustManager) trust.getTrustManagers()[0];

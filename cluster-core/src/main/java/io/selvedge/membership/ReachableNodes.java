@@ -5,13 +5,19 @@ package io.selvedge.membership;
 import io.selvedge.model.IpAddress;
 import java.util.List;
 
-/** Whom the fabric plane reaches now. Asked by the cluster plane's thread; must not wait. */
+/**
+ * Reports which nodes the node agent can currently reach. The thread of {@link AkkaClusterManager} calls these methods, so they must not block.
+ */
 @FunctionalInterface
 public interface ReachableNodes {
-    /** Whether some cloud node answers. */
+    /**
+     * Returns whether at least one cloud node is reachable.
+     */
     boolean cloud();
 
-    /** The fabric addresses of the edges that do; only cloud nodes are asked. */
+    /**
+     * Returns the fabric addresses of the reachable edge nodes. Called only on cloud nodes.
+     */
     default List<IpAddress> edges() {
         return List.of();
     }

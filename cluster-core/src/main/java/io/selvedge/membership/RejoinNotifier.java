@@ -18,12 +18,12 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
- * A cloud node's word to edges that it reaches and that are no members of its cluster. They may
- * hold on to one that the cloud has left, and by its silence alone would know after minutes. Owned
- * by one thread.
+ * Sends rejoin requests from a cloud node to reachable edge nodes that are not members of its Akka cluster. Such an edge may still be in a cluster that the cloud nodes have left, and would otherwise need minutes to notice. Not thread-safe.
  */
 final class RejoinNotifier {
-    /** In one round: each that follows costs the cloud handshakes, and all members a word. */
+    /**
+     * The maximum number of edges notified per round. Each rejoin costs the cloud node TLS handshakes and causes gossip to all members.
+     */
     static final int AT_ONCE = 16;
 
     static final Duration AGAIN = Duration.ofSeconds(30);
@@ -33,9 +33,8 @@ final class RejoinNotifier {
     private final Map<IpAddress, Long> summoned = new HashMap<>();
 
     /**
-     * Whose turn it is; they count as summoned.
-     *
-     * @param nanos now, by a clock that never jumps
+     * Returns the edges to notify in this round, longest-waiting first, and records them as notified.
+     * @param nanos the current time in nanoseconds on a monotonic clock
      */
     List<IpAddress> due(Set<IpAddress> absent, long nanos) {
         summoned.keySet().retainAll(absent);
@@ -58,7 +57,9 @@ final class RejoinNotifier {
                 .tell(new akka.remote.UniqueAddress(self.address(), self.longUid()));
     }
 
-    /** Tells, in a thread of the system's, which life of which node has called. */
+    /**
+     * Starts an actor that receives rejoin requests. The listener is called on an Akka thread with the unique address of the sender's incarnation.
+     */
     static void hear(ActorContext<?> guardian, Consumer<UniqueAddress> listener) {
         // Other nodes can send messages of any type, and these must not stop the actor.
         guardian.spawn(

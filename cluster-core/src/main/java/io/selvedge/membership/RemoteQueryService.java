@@ -11,7 +11,9 @@ import akka.actor.typed.javadsl.Behaviors;
 import io.selvedge.model.IpAddress;
 import java.util.concurrent.Semaphore;
 
-/** Answers what another node asks by {@link AkkaClusterManager#ask}, a line by a line. */
+/**
+ * Answers the one-line text queries that other nodes send with {@link AkkaClusterManager#query}.
+ */
 public final class RemoteQueryService implements ClusterComponent {
     static final String NAME = "answers";
     static final int AT_ONCE = 8;
@@ -22,14 +24,15 @@ public final class RemoteQueryService implements ClusterComponent {
         this.to = to;
     }
 
-    /** Called by threads of its own, a few at a time; who finds them all taken has no answer. */
+    /**
+     * Handles remote queries. A limited number of queries run concurrently, each on its own thread, and queries above that limit get no reply.
+     */
     @FunctionalInterface
     public interface To {
         /**
-         * Answers a question.
-         *
-         * @param asker the fabric address that the answer goes to: nobody else can read it
-         * @return below 64 kB, or empty for those who may not ask
+         * Returns the reply to a query.
+         * @param requester the fabric address to which the reply is sent; no other node can read the reply
+         * @return a reply of less than 64 kB, or an empty string if the requester is not authorized
          */
         String answer(IpAddress asker, String line);
     }

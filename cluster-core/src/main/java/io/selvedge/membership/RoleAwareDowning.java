@@ -12,14 +12,14 @@ import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
 /**
- * The downing provider of every node: Akka's split brain resolver on cloud nodes, nothing on edges,
- * which are never downed because they are cut off. One class for both, because Akka lets a node
- * join only if the class is the same.
+ * The Akka downing provider for all nodes. Cloud nodes use Akka's split brain resolver. Edges do no downing, so an edge is never downed for being disconnected. One class serves both roles because Akka rejects a joining node whose provider class differs.
  */
 public final class RoleAwareDowning extends DowningProvider {
     private final @Nullable DowningProvider cloud;
 
-    /** Called by Akka. */
+    /**
+     * Selects the downing strategy from the node's roles. Akka calls this constructor by reflection.
+     */
     public RoleAwareDowning(ActorSystem system) {
         var roles = system.settings().config().getStringList("akka.cluster.roles");
         cloud =

@@ -17,7 +17,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
-/** One life of the actor system {@code selvedge}, and what can be seen from it. Thread-safe. */
+/**
+ * One incarnation of the actor system {@code selvedge}, with queries on its cluster state. Thread-safe.
+ */
 record RunningSystem(ActorSystem<?> system, Cluster cluster, long sinceNanos) {
 
     Duration age() {
@@ -32,7 +34,9 @@ record RunningSystem(ActorSystem<?> system, Cluster cluster, long sinceNanos) {
         return cluster.selfMember().status().equals(MemberStatus.up());
     }
 
-    /** One that is down is gone, though it counts as reachable while others wait for its end. */
+    /**
+     * Returns whether any cloud member is reachable and not down. Akka still reports a downed member as reachable until the member is removed.
+     */
     boolean reachesCloudMember() {
         return ClusterMember.seenBy(system).stream()
                 .filter(member -> member.dataCenter().equals(ClusterSettings.CLOUD))
@@ -41,12 +45,16 @@ record RunningSystem(ActorSystem<?> system, Cluster cluster, long sinceNanos) {
                                 && !member.status().equals(MemberStatus.down().toString()));
     }
 
-    /** Whether this life of a node is a member. */
+    /**
+     * Returns whether the given incarnation of a node is a cluster member.
+     */
     boolean knows(UniqueAddress node) {
         return members().anyMatch(member -> member.uniqueAddress().equals(node));
     }
 
-    /** Which of these are no members; none while this node is not Up itself. */
+    /**
+     * Returns the given nodes that are not cluster members, or an empty set while this node is not Up.
+     */
     Set<IpAddress> absent(List<IpAddress> nodes) {
         if (!isUp()) {
             return Set.of();
@@ -58,7 +66,9 @@ record RunningSystem(ActorSystem<?> system, Cluster cluster, long sinceNanos) {
         return absent;
     }
 
-    /** Whether members that can be reached have yet to come, to go, or to see that others did. */
+    /**
+     * Returns whether any reachable member is joining, is leaving, or has not yet seen the latest membership change.
+     */
     boolean isInFlux() {
         var state = cluster.state();
         var seenBy = state.getSeenBy();
@@ -71,8 +81,7 @@ record RunningSystem(ActorSystem<?> system, Cluster cluster, long sinceNanos) {
     }
 
     /**
-     * Has it compare views with another member now, and let come and go whom all have seen, as Akka
-     * does at intervals by itself.
+     * Triggers an immediate round of Akka gossip and leader actions, which Akka otherwise runs only periodically.
      */
     void hurry() {
         var daemon = system.classicSystem().actorSelection("/system/cluster/core/daemon");

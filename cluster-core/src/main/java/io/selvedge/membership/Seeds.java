@@ -7,10 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Whom a node asks for the cluster. Akka lets only the first of the list form a new one, after
- * nobody else answered.
- *
- * @param cloud the cloud nodes' fabric addresses
+ * The seed nodes through which a node joins the Akka cluster. Akka lets only the first node of a seed list form a new cluster, and only if no other seed node responds.
+ * @param cloud the fabric addresses of the cloud nodes
  */
 record Seeds(List<IpAddress> cloud) {
     Seeds {
@@ -18,8 +16,7 @@ record Seeds(List<IpAddress> cloud) {
     }
 
     /**
-     * The order for one node. An edge is in no list: it never forms a cluster, and the cloud never
-     * waits for one. The lowest cloud node is first in its own, and forms one if it must and may.
+     * Returns the seed list for one node. Edges are never listed, so an edge never forms a cluster and cloud nodes never wait for an edge. The cloud node with the lowest address lists itself first if it may form a cluster.
      */
     List<IpAddress> orderFor(IpAddress self, boolean isCloud, boolean mayForm) {
         var others = cloud.stream().filter(address -> !address.equals(self));

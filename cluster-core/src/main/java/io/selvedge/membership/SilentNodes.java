@@ -11,15 +11,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Those that left the last question unanswered. Tunnels outlive a JVM, so its host can say at once
- * that nobody listens, which Artery keeps to itself. Thread-safe.
+ * Tracks the nodes that did not answer their last query, so that further queries can fail fast. Tunnels outlive the JVM, so the host of a stopped node rejects TCP connections immediately, but Artery does not report that error. Thread-safe.
  */
 final class SilentNodes {
     private static final int PATIENCE_MILLIS = 1_000;
 
     private final Set<InetSocketAddress> silent = ConcurrentHashMap.newKeySet();
 
-    /** The answer, or a failure as soon as one of them refuses a connection. */
+    /**
+     * Returns a future for the reply. If the node did not answer its last query, the future fails as soon as the node's host rejects a TCP connection.
+     */
     <T> CompletableFuture<T> await(InetSocketAddress node, CompletableFuture<T> asked) {
         var answer =
                 asked.whenComplete((_, failure) -> {
@@ -30,7 +31,7 @@ final class SilentNodes {
                     }
                 });
         if (silent.contains(node)) {
-            Thread.ofVirtual().name("knock").start(() -> knock(node, answer));
+            Thread.ofVirtual().name("connect-check").start(() -> knock(node, answer));
         }
         return answer;
     }
@@ -41,7 +42,7 @@ final class SilentNodes {
         } catch (ConnectException refused) {
             answer.completeExceptionally(refused);
         } catch (IOException slow) {
-            // The question has a patience of its own.
+            // The query has its own timeout.
         }
     }
 }

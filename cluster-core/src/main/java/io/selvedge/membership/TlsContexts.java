@@ -17,11 +17,15 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 
-/** TLS with a node's own certificate, trusting nobody but its fabric's CA. */
+/**
+ * Creates TLS contexts and engines that present the node's certificate and trust only the fabric's CA.
+ */
 public final class TlsContexts {
     private TlsContexts() {}
 
-    /** A context offers older versions too, whatever its name; with these, nobody does. */
+    /**
+     * Returns parameters that allow only TLS 1.3. An {@link SSLContext} also offers older versions, regardless of its protocol name.
+     */
     public static SSLParameters newestAlone() {
         return new SSLParameters(null, new String[] {"TLSv1.3"});
     }
@@ -36,11 +40,13 @@ public final class TlsContexts {
             context.init(keys.getKeyManagers(), new TrustManager[] {trust}, null);
             return context;
         } catch (GeneralSecurityException unusable) {
-            throw new IOException(stores + " cannot be used: " + unusable.getMessage(), unusable);
+            throw new IOException("failed to load the TLS stores " + stores + ": " + unusable.getMessage(), unusable);
         }
     }
 
-    /** The CAs that a node believes. */
+    /**
+     * Returns the CA certificates in the node's trust store.
+     */
     public static Set<X509Certificate> trusted(TlsStores stores) throws IOException {
         try {
             return Set.of(
@@ -48,11 +54,13 @@ public final class TlsContexts {
                                     read(stores.trustStore(), stores.password().toCharArray()))
                             .getAcceptedIssuers());
         } catch (GeneralSecurityException unusable) {
-            throw new IOException(stores + " cannot be used: " + unusable.getMessage(), unusable);
+            throw new IOException("failed to load the TLS stores " + stores + ": " + unusable.getMessage(), unusable);
         }
     }
 
-    /** The end that is dialled, and wants a certificate of the other. */
+    /**
+     * Creates a server-side TLS engine that requires a client certificate.
+     */
     public static SSLEngine server(SSLContext context) {
         var engine = context.createSSLEngine();
         engine.setUseClientMode(false);
@@ -62,7 +70,9 @@ public final class TlsContexts {
         return engine;
     }
 
-    /** The end that dials, and wants that address in the other's certificate. */
+    /**
+     * Creates a client-side TLS engine that requires the server's certificate to match {@code host}.
+     */
     public static SSLEngine client(SSLContext context, String host, int port) {
         var engine = context.createSSLEngine(host, port);
         engine.setUseClientMode(true);

@@ -10,12 +10,18 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 
-/** The two PKCS#12 files and their password, as they lie in a node's enrolment folder. */
+/**
+ * The PKCS#12 key store and trust store in a node's enrollment directory, and their password.
+ */
 public record TlsStores(Path keyStore, Path trustStore, String password) {
     private static final String KEY_STORE = "node.p12";
     private static final String TRUST_STORE = "ca.p12";
     private static final String PASSWORD = "store.password";
 
+/**
+     * Returns the stores in the given enrollment directory.
+     * @throws IOException if the key store is not private to its owner or the password cannot be read
+     */
     public static TlsStores in(Path enrolment) throws IOException {
         var keyStore = enrolment.resolve(KEY_STORE);
         SecretFile.requirePrivate(keyStore);
@@ -25,7 +31,9 @@ public record TlsStores(Path keyStore, Path trustStore, String password) {
                 SecretFile.text(enrolment.resolve(PASSWORD)));
     }
 
-    /** Writes an identity under a new password; the files are their owner's alone. */
+    /**
+     * Writes an identity to the enrollment directory with a new random password. Only the owner can read the files.
+     */
     public static TlsStores write(Path enrolment, TlsIdentity identity, SecureRandom random)
             throws IOException {
         var password = TlsIdentity.password(random);

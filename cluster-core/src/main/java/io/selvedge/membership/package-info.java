@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The cluster plane: the actor system {@code selvedge}, which joins one multi-data-center Akka
- * cluster over TLS on fabric addresses. It may end and start at any time; nothing between a record
- * and the kernel may wait for it. {@link io.selvedge.membership.AkkaClusterManager} is the way in.
+ * Runs the actor system {@code selvedge}, which joins one multi-data-center Akka cluster over TLS on fabric addresses. The actor system may stop and restart at any time, so code that applies records to the kernel must never wait for it. The entry point is {@link io.selvedge.membership.AkkaClusterManager}.
  */
 @NullMarked
 package io.selvedge.membership;

@@ -5,10 +5,8 @@ package io.selvedge.model;
 import java.util.List;
 
 /**
- * The connectors by which packets reach a node now, by the node itself, where a fabric has several
- * (N7).
- *
- * @param connectors the one by which it sends comes first; at most {@value #MAX}
+ * A record in which a node lists the connectors through which it is currently reachable. Used in fabrics with several connectors.
+ * @param connectors at most {@value #MAX_CONNECTORS} connectors; the node sends through the first
  */
 public record ActiveConnectors(List<Subject> connectors) implements Payload {
     public static final int MAX = 16;
@@ -17,7 +15,7 @@ public record ActiveConnectors(List<Subject> connectors) implements Payload {
         connectors = List.copyOf(connectors);
         if (connectors.size() > MAX) {
             throw new IllegalArgumentException(
-                    "a node holds at most %d connectors, not %d".formatted(MAX, connectors.size()));
+                    "a node can have at most %d active connectors, got %d".formatted(MAX, connectors.size()));
         }
     }
 

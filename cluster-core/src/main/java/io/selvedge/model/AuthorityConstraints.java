@@ -7,12 +7,18 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** How far the word of an authority reaches. */
+/**
+ * Limits the records that an authority is allowed to publish.
+ */
 public sealed interface AuthorityConstraints {
-    /** Whether an authority with these limits may grant so. */
+    /**
+     * Returns whether an authority with these constraints may issue the given node grant.
+     */
     boolean permits(Payload.NodeGrant grant);
 
-    /** No limits: settings, any grant, any Community, any revocation. */
+    /**
+     * No constraints: the authority may publish fabric settings and any grant, Community or revocation.
+     */
     record Everything() implements AuthorityConstraints {
         @Override
         public boolean permits(Payload.NodeGrant grant) {
@@ -21,8 +27,7 @@ public sealed interface AuthorityConstraints {
     }
 
     /**
-     * A site authority: it grants edges of its sites, with addresses of its ranges, and revokes
-     * what it could have granted.
+     * The constraints of a site authority. It may grant only edge nodes in the listed sites, with addresses from the listed ranges, and may revoke only nodes that it could have granted.
      */
     record OfSites(SortedSet<String> sites, SortedSet<Cidr> podCidrs, Cidr fabricCidr)
             implements AuthorityConstraints {

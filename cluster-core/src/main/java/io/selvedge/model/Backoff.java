@@ -5,24 +5,27 @@ package io.selvedge.model;
 import java.time.Duration;
 
 /**
- * How long to wait before the next try of what fails: {@code pause} now, twice as long after each
- * failure, never above {@code max}, and {@code min} again after a success.
+ * An immutable exponential backoff. The retry delay {@code pause} doubles after each failure, up to {@code max}, and returns to {@code min} after a success.
  */
 public record Backoff(Duration min, Duration max, Duration pause) {
     public Backoff {
         if (!min.isPositive() || min.compareTo(pause) > 0 || pause.compareTo(max) > 0) {
             throw new IllegalArgumentException(
-                    "a back-off needs 0 < min <= pause <= max, not min %s, pause %s, max %s"
+                    "backoff requires 0 < min <= pause <= max, got min %s, pause %s, max %s"
                             .formatted(min, pause, max));
         }
     }
 
-    /** Begins with the shortest pause. */
+    /**
+     * Creates a backoff that starts with the delay {@code min}.
+     */
     public static Backoff between(Duration min, Duration max) {
         return new Backoff(min, max, min);
     }
 
-    /** For the try after the next. */
+    /**
+     * Returns a backoff with twice the current delay, capped at {@code max}.
+     */
     public Backoff doubled() {
         boolean longest = pause.compareTo(max.minus(pause)) >= 0;
         return new Backoff(min, max, longest ? max : pause.multipliedBy(2));
@@ -39,7 +42,9 @@ public record Backoff(Duration min, Duration max, Duration pause) {
         return times >= Long.numberOfLeadingZeros(delay) ? max : Math.min(delay << times, max);
     }
 
-    /** For whoever had success. */
+    /**
+     * Returns a backoff with the minimum delay, for use after a success.
+     */
     public Backoff reset() {
         return between(min, max);
     }

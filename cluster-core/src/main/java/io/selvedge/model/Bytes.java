@@ -9,7 +9,9 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** An immutable string of bytes, compared as unsigned numbers from the left. */
+/**
+ * An immutable byte string, ordered lexicographically by unsigned byte value.
+ */
 public final class Bytes implements Comparable<Bytes> {
     public static final Bytes EMPTY = new Bytes(new byte[0]);
 
@@ -30,7 +32,9 @@ public final class Bytes implements Comparable<Bytes> {
         return new Bytes(HexFormat.of().parseHex(hex));
     }
 
-    /** Numbers of eight bytes each, the most significant byte first. */
+    /**
+     * Encodes each number as eight big-endian bytes and concatenates them.
+     */
     public static Bytes ofLongs(long... numbers) {
         var bytes = ByteBuffer.allocate(Long.BYTES * numbers.length);
         for (long number : numbers) {
@@ -39,7 +43,9 @@ public final class Bytes implements Comparable<Bytes> {
         return numbers.length == 0 ? EMPTY : new Bytes(bytes.array());
     }
 
-    /** The number that the eight bytes from {@code index} on make, as {@link #ofLongs} has it. */
+    /**
+     * Reads the big-endian {@code long} that starts at byte offset {@code index}.
+     */
     public long longAt(int index) {
         return (long) LONGS.get(value, index);
     }

@@ -5,8 +5,7 @@ package io.selvedge.model;
 import java.util.List;
 
 /**
- * Why something was done or happened: the rule, in words, and the records it rests on, each as
- * {@code type subject@version}. Short enough for many reports to share a datagram.
+ * The reason for a reported decision or event: a human-readable rule and the records that triggered it, each as {@code type subject@version}. Its size is limited so that many reports fit in one datagram.
  */
 public record Cause(String rule, List<String> records) {
     public static final int TEXT_MAX = 240;
@@ -17,13 +16,15 @@ public record Cause(String rule, List<String> records) {
     public Cause {
         records = List.copyOf(records);
         if (records.size() > RECORDS_MAX) {
-            throw new IllegalArgumentException("a cause names %d records".formatted(RECORDS_MAX));
+            throw new IllegalArgumentException("a cause can refer to at most %d records".formatted(RECORDS_MAX));
         }
         check(rule);
         records.forEach(Cause::check);
     }
 
-    /** Cuts what is too long, and leaves out records behind the first few. */
+    /**
+     * Creates a cause, truncating long texts and dropping all but the first {@value #RECORDS_MAX} records.
+     */
     public static Cause of(String rule, List<String> records) {
         return new Cause(
                 shortened(rule),
@@ -34,17 +35,23 @@ public record Cause(String rule, List<String> records) {
         return of(rule, List.of());
     }
 
-    /** The rule of what a process found when it started, and what may be older than that. */
+    /**
+     * Marks a rule as describing state that the process found at startup, and that may therefore be older than the report.
+     */
     public static String found(String rule) {
         return FOUND + rule;
     }
 
-    /** Whether it is one of {@link #found}; no property, so not named as one. */
+    /**
+     * Returns whether the rule was marked with {@link #found}. The name avoids the prefix {@code is}, so that it is not serialized as a property.
+     */
     public boolean wasFound() {
         return rule.startsWith(FOUND);
     }
 
-    /** The text, or as much of it as a report carries. */
+    /**
+     * Truncates a text to {@value #TEXT_MAX} characters, ending it with an ellipsis if it was longer.
+     */
     public static String shortened(String text) {
         if (text.length() <= TEXT_MAX) {
             return text;
@@ -57,7 +64,7 @@ public record Cause(String rule, List<String> records) {
     private static void check(String text) {
         if (text.length() > TEXT_MAX) {
             throw new IllegalArgumentException(
-                    "a cause's text has at most %d characters".formatted(TEXT_MAX));
+                    "the text of a cause must not exceed %d characters".formatted(TEXT_MAX));
         }
     }
 

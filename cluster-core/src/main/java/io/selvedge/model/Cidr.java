@@ -9,9 +9,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A prefix of addresses, of either family; host bits are always zero. */
+/**
+ * An IPv4 or IPv6 address prefix in CIDR notation. The host bits are always zero.
+ */
 public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
-    /** Below this many places, all addresses of an IPv6 prefix that anybody gives to pods. */
+    /**
+     * The probe address is chosen within this many low-order bits, so that it is close to the start of a large IPv6 prefix.
+     */
     private static final int PROBE_BITS = 16;
 
     private static final int PROBE_BITS_MIN = 3;
@@ -19,7 +23,7 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
     public Cidr {
         if (length < 0 || length > base.bits()) {
             throw new IllegalArgumentException(
-                    "a prefix of " + base + " has 0 to " + base.bits() + " bits, not " + length);
+                    "the prefix length for " + base + " must be between 0 and " + base.bits() + ", got " + length);
         }
         if (!masked(base, length).equals(base)) {
             throw new IllegalArgumentException(
@@ -44,7 +48,9 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return new Cidr(IpAddress.parse(text.substring(0, slash)), length);
     }
 
-    /** The prefix of this length that holds an address. */
+    /**
+     * Returns the prefix of the given length that contains the address.
+     */
     public static Cidr of(IpAddress address, int length) {
         return new Cidr(masked(address, length), length);
     }
@@ -65,7 +71,9 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return contains(other) || other.contains(this);
     }
 
-    /** What some prefixes and others have in common. */
+    /**
+     * Returns the intersection of two sets of prefixes.
+     */
     public static SortedSet<Cidr> common(SortedSet<Cidr> some, SortedSet<Cidr> others) {
         var common = new TreeSet<Cidr>();
         for (var one : some) {
@@ -76,7 +84,9 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return common;
     }
 
-    /** The fewest prefixes that hold the same addresses. */
+    /**
+     * Returns the smallest set of prefixes that covers exactly the same addresses.
+     */
     public static SortedSet<Cidr> merged(Collection<Cidr> prefixes) {
         var merged = new TreeSet<Cidr>();
         for (var next : new TreeSet<>(prefixes)) {
@@ -95,7 +105,9 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return length == other.length && length > 0 && of(base, length - 1).contains(other);
     }
 
-    /** The gateway of the first of these prefixes that is of an address's family. */
+    /**
+     * Returns the gateway of the first prefix that has the same IP family as the address.
+     */
     public static Optional<IpAddress> gatewayFor(IpAddress address, Collection<Cidr> prefixes) {
         return prefixes.stream()
                 .filter(each -> each.isV6() == address.isV6())
@@ -103,16 +115,21 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
                 .findFirst();
     }
 
-    /** The address {@code index} places after the base; the index must lie within the prefix. */
+    /**
+     * Returns the address at offset {@code index} from the base address.
+     * @throws IllegalArgumentException if the offset is outside the prefix
+     */
     public IpAddress address(long index) {
         BigInteger offset = BigInteger.valueOf(index);
         if (index < 0 || offset.bitLength() > base.bits() - length) {
-            throw new IllegalArgumentException(this + " has no address number " + index);
+            throw new IllegalArgumentException(this + " has no address at offset " + index);
         }
         return after(offset);
     }
 
-    /** How many places an address of this prefix is after the base; it must fit a long. */
+    /**
+     * Returns the offset of an address from the base address. The address must be in this prefix, and the offset must fit in a {@code long}.
+     */
     public long index(IpAddress address) {
         if (!contains(address)) {
             throw new IllegalArgumentException(address + " is not in " + this);
@@ -120,7 +137,9 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
         return address.toBigInteger().subtract(base.toBigInteger()).longValueExact();
     }
 
-    /** The place of the prefix of {@code length} bits, within this one, that holds an address. */
+    /**
+     * Divides this prefix into subnets with prefix length {@code length} and returns the index of the subnet that contains the address.
+     */
     public long blockIndex(int length, IpAddress address) {
         if (!contains(address)) {
             throw new IllegalArgumentException(address + " is not in " + this);
@@ -131,34 +150,39 @@ public record Cidr(IpAddress base, int length) implements Comparable<Cidr> {
                 .longValueExact();
     }
 
-    /** The number of prefixes of {@code length} bits within, or {@link Long#MAX_VALUE} if more. */
+    /**
+     * Returns the number of subnets with prefix length {@code length} in this prefix, capped at {@link Long#MAX_VALUE}.
+     */
     public long blocks(int length) {
         int bits = length - this.length;
         if (bits < 0 || length > base.bits()) {
             throw new IllegalArgumentException(
-                    "%s has no prefixes of %d bits".formatted(this, length));
+                    "%s cannot be divided into /%d subnets".formatted(this, length));
         }
         return bits < Long.SIZE - 1 ? 1L << bits : Long.MAX_VALUE;
     }
 
-    /** The prefix of {@code length} bits that is {@code index} places after the first within. */
+    /**
+     * Divides this prefix into subnets with prefix length {@code length} and returns the subnet at the zero-based {@code index}.
+     */
     public Cidr block(int length, long index) {
         if (index < 0 || index >= blocks(length)) {
             throw new IllegalArgumentException(
-                    "%s has no prefix number %d of %d bits".formatted(this, index, length));
+                    "%s has no subnet with index %d and length /%d".formatted(this, index, length));
         }
         var offset = BigInteger.valueOf(index).shiftLeft(base.bits() - length);
         return new Cidr(after(offset), length);
     }
 
-    /** The first usable address of a pod CIDR: the gateway its pods are given. */
+    /**
+     * Returns the first usable address of a pod CIDR, which its pods use as their gateway.
+     */
     public IpAddress gateway() {
         return length == base.bits() ? base : address(1);
     }
 
     /**
-     * The address of a pod CIDR that no pod is given, for it answers probes as a pod would; null
-     * where there are too few to spare one. Pods have lower ones.
+     * Returns the address of a pod CIDR that is reserved for answering health probes, or null if the CIDR is too small to reserve an address. Pods are assigned lower addresses.
      */
     public @Nullable IpAddress probe() {
         int bits = Math.min(base.bits() - length, PROBE_BITS);

@@ -7,17 +7,20 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * How the cloud's pods reach an edge.
- *
- * @param denied whether nothing passes between its pods and the cloud's (N18)
- * @param addresses that Kubernetes has of the node, and so of its host-network pods (N2)
+ * Controls how pods in the cloud can reach an edge node.
+ * @param denied whether all traffic between the node's pods and cloud pods is blocked
+ * @param addresses the node's addresses in Kubernetes, which are also those of its host-network pods
  */
 public record CloudAccess(boolean denied, SortedSet<IpAddress> addresses) {
 
-    /** Of a Node, {@code "false"} to deny it. No kubelet may change a label of this domain. */
+    /**
+     * The Node label that blocks cloud access when set to {@code "false"}. Kubelets are not allowed to modify labels in this domain.
+     */
     public static final String LABEL = "selvedge.node-restriction.kubernetes.io/cloud-access";
 
-    /** By the addresses of its pods alone. */
+    /**
+     * The default: the cloud can reach the node's pod addresses, but not its host addresses.
+     */
     public static final CloudAccess PODS = new CloudAccess(false, new TreeSet<>());
 
     public CloudAccess {

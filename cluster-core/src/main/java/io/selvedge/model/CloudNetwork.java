@@ -11,16 +11,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What all nodes know of the cloud's nodes, whose grants edges do not hold.
- *
- * @param cni who attaches their pods
- * @param pods where these are; a connector's need not be among them where Selvedge attaches them
- * @param hosts by the address that Kubernetes has of such a node, its {@link Cidr#gateway gateway};
- *     empty where no node is reached by such an address
+ * Describes the pod network in the cloud. All nodes receive this summary, because edges do not store the grants of individual cloud hosts.
+ * @param cni the CNI plugin that attaches cloud pods
+ * @param pods the CIDRs of cloud pods; may omit a connector's CIDRs if Selvedge is the CNI plugin
+ * @param hosts maps the Kubernetes address of each cloud host to its {@link Cidr#gateway gateway}; empty if no host is reached by its Kubernetes address
  */
 public record CloudNetwork(Cni cni, SortedSet<Cidr> pods, SortedMap<IpAddress, IpAddress> hosts) {
 
-    /** Of a cloud that has nothing but connectors. */
+    /**
+     * The network of a cloud that consists only of connectors.
+     */
     public static final CloudNetwork NONE =
             new CloudNetwork(Cni.SELVEDGE, new TreeSet<>(), new TreeMap<>());
 
@@ -29,7 +29,9 @@ public record CloudNetwork(Cni cni, SortedSet<Cidr> pods, SortedMap<IpAddress, I
         hosts = Collections.unmodifiableSortedMap(new TreeMap<>(hosts));
     }
 
-    /** A network of pods. */
+    /**
+     * The CNI plugin that provides the pod network in the cloud.
+     */
     public enum Cni {
         SELVEDGE,
         FLANNEL,
@@ -41,12 +43,16 @@ public record CloudNetwork(Cni cni, SortedSet<Cidr> pods, SortedMap<IpAddress, I
         }
     }
 
-    /** Whether another attaches a node's pods, and carries their packets within the cloud. */
+    /**
+     * Returns whether a CNI plugin other than Selvedge attaches the node's pods and routes their traffic within the cloud.
+     */
     public boolean attaches(Payload.NodeGrant node) {
         return cni != Cni.SELVEDGE && !node.isEdge();
     }
 
-    /** The addresses that answer as a node's pods do, one of each family that they have. */
+    /**
+     * Returns the addresses to probe in order to test whether a node's pods are reachable, one per IP family.
+     */
     public List<IpAddress> probes(Payload.NodeGrant node) {
         var byFamily = new TreeMap<Boolean, IpAddress>();
         for (var cidr : node.podCidrs()) {

@@ -3,12 +3,10 @@
 package io.selvedge.model;
 
 /**
- * Where connectors are reached at their public addresses (N4, N17).
- *
- * @param udp that leads to their port 4500; 0 for IKE's own, 500 and 4500
- * @param tcp at which they take IKE and ESP in TCP (RFC 9329); 0 for none
- * @param workers whether each shares its tunnels out among several IKE daemons, at ports of their
- *     own
+ * The ports on which connectors are reachable at their public addresses.
+ * @param udp the UDP port that is forwarded to port 4500 of a connector; 0 for the standard IKE ports 500 and 4500
+ * @param tcp the port for TCP encapsulation of IKE and ESP (RFC 9329); 0 if disabled
+ * @param workers whether each connector distributes its tunnels over several IKE daemons, each with its own port
  */
 public record ConnectorPorts(int udp, int tcp, boolean workers) {
     public static final ConnectorPorts USUAL = new ConnectorPorts(0, 0, false);

@@ -6,13 +6,17 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 
-/** What somebody may have meant who named something that there is not. */
+/**
+ * Suggests corrections for a misspelled name.
+ */
 public final class DidYouMean {
     private static final int NEAR_MAX = 3;
 
     private DidYouMean() {}
 
-    /** Known names that nearly are this one, the nearest first. */
+    /**
+     * Returns up to three known names that are similar to the given name, closest match first.
+     */
     public static List<String> near(String name, Collection<String> known) {
         record Near(String name, int distance) {}
         int tolerated = Math.max(1, name.length() / 3);
@@ -26,12 +30,16 @@ public final class DidYouMean {
                 .toList();
     }
 
-    /** As {@code did you mean edge1?}. */
+    /**
+     * Formats suggestions as a question, for example {@code did you mean edge1?}.
+     */
     public static String question(Collection<String> near) {
         return "did you mean %s?".formatted(String.join(" or ", near));
     }
 
-    /** How many letters to change, add, leave out or swap with the next (Damerau, 1964). */
+    /**
+     * Returns the edit distance: the number of substitutions, insertions, deletions and adjacent swaps needed (Damerau, 1964).
+     */
     private static int distance(String one, String other) {
         var table = new int[one.length() + 1][other.length() + 1];
         for (int i = 0; i <= one.length(); i++) {

@@ -3,10 +3,8 @@
 package io.selvedge.model;
 
 /**
- * The head of a record: what it is, about whom, by whom, for whom, and its version.
- *
- * @param publication the number under which an authority published the record in its scope, by
- *     which a {@link Payload.Roster} tells whether it lives still; 0 when no roster speaks of it
+ * The header of a record: its type, subject, writer, scope and version.
+ * @param publication the number of the publication in which an authority published the record in its scope. It is compared with a {@link Payload.Roster} to decide whether the record is still live. 0 if rosters do not apply to the record.
  */
 public record Header(
         RecordType type,
@@ -17,17 +15,21 @@ public record Header(
         long publication) {
     public Header {
         if (publication < 0) {
-            throw new IllegalArgumentException("a publication counts from one; 0 is none");
+            throw new IllegalArgumentException("the publication number must be positive, or 0 for none");
         }
     }
 
-    /** A head that no roster speaks of. */
+    /**
+     * Creates a header without a publication number, so that no roster can delete the record.
+     */
     public Header(
             RecordType type, Subject subject, RecordKey writer, Scope scope, Version version) {
         this(type, subject, writer, scope, version, 0);
     }
 
-    /** The place that versions of one record compete for. */
+    /**
+     * Returns the slot, the key that all versions of this record share.
+     */
     public Slot slot() {
         return new Slot(scope, type, subject, writer);
     }

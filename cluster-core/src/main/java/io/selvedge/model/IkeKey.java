@@ -3,13 +3,12 @@
 package io.selvedge.model;
 
 /**
- * The public key that a node proves in IKE and TLS, as a DER SubjectPublicKeyInfo (RFC 5280). Peers
- * pin it from the node's grant, so no date can end it.
+ * The public key with which a node authenticates in IKE and TLS, as a DER SubjectPublicKeyInfo (RFC 5280). Peers pin the key from the node's grant, so it never expires.
  */
 public record IkeKey(Bytes spki) implements Comparable<IkeKey> {
     public IkeKey {
         if (spki.size() < 32) {
-            throw new IllegalArgumentException("a public key of " + spki.size() + " bytes");
+            throw new IllegalArgumentException("public key is too short: " + spki.size() + " bytes");
         }
     }
 

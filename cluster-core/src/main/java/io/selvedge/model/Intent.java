@@ -12,8 +12,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the operator wants, wherever it was written: the settings of the fabric, its nodes, its
- * Communities and its services, by name; a service's name is {@code namespace/name}.
+ * The desired state that the operator declared, independent of its source: fabric settings, nodes, Communities and services. The maps are keyed by name, and services by {@code namespace/name}.
  */
 public record Intent(
         FabricIntent fabric,
@@ -26,7 +25,9 @@ public record Intent(
         services = Collections.unmodifiableSortedMap(new TreeMap<>(services));
     }
 
-    /** An intent without services. */
+    /**
+     * Creates an intent without services.
+     */
     public Intent(
             FabricIntent fabric,
             SortedMap<String, NodeIntent> nodes,
@@ -35,11 +36,10 @@ public record Intent(
     }
 
     /**
-     * The {@code Fabric} manifest. Connectors are named by their nodes.
-     *
-     * @param podPools from which edges without pod CIDRs of their own are given one of each family
-     * @param fabricCidr where the nodes' own addresses are to be; null lets the authority choose
-     * @param cloud null for {@link CloudNetwork#NONE}, as journals and digests always had it
+     * The desired state from the {@code Fabric} manifest. Connectors are identified by node name.
+     * @param podPools the pools from which an edge without pod CIDRs is allocated one CIDR per IP family
+     * @param fabricCidr the range for the nodes' fabric addresses; null lets the authority choose
+     * @param cloud null instead of {@link CloudNetwork#NONE}, for compatibility with existing journals and digests
      */
     public record FabricIntent(
             String cluster,
@@ -77,12 +77,14 @@ public record Intent(
         }
     }
 
-    /** A range of pods' addresses, given to nodes in prefixes of {@code maskSize} bits. */
+    /**
+     * A pool of pod addresses that is allocated to nodes in subnets with prefix length {@code maskSize}.
+     */
     public record PodPool(Cidr cidr, int maskSize) implements Comparable<PodPool> {
         public PodPool {
             if (maskSize <= cidr.length() || maskSize > cidr.base().bits()) {
                 throw new IllegalArgumentException(
-                        "a mask size for nodes of %s is %d to %d, not %d"
+                        "the node mask size for %s must be between %d and %d, got %d"
                                 .formatted(cidr, cidr.length() + 1, cidr.base().bits(), maskSize));
             }
         }
@@ -95,14 +97,12 @@ public record Intent(
     }
 
     /**
-     * A {@code Node} manifest.
-     *
-     * @param uid empty when the manifest has none; the authority then makes one up and keeps it
-     * @param site empty when the manifest has none; the node is then a site of its own
-     * @param blocks in which Calico has its pods, whatever {@code podCidrs} say; not ours to give
-     *     out
-     * @param access null for {@link CloudAccess#PODS}, as journals and digests always had it
-     * @param publicPort as {@link Payload.NodeGrant#publicPort}
+     * The desired state from a {@code Node} manifest.
+     * @param uid empty if the manifest has no UID; the authority then generates and stores one
+     * @param site empty if the manifest has no site; the node then forms its own site
+     * @param blocks the Calico IPAM blocks that contain the node's pods, regardless of {@code podCidrs}; Selvedge does not allocate these
+     * @param access null instead of {@link CloudAccess#PODS_ONLY}, for compatibility with existing journals and digests
+     * @param publicPort see {@link Payload.NodeGrant#publicPort}
      */
     public record NodeIntent(
             String name,
@@ -116,7 +116,9 @@ public record Intent(
             SortedSet<Cidr> blocks,
             @Nullable CloudAccess access,
             int publicPort) {
-        /** One whose pods Selvedge attaches. */
+        /**
+         * Creates the intent for a node that uses Selvedge as its CNI plugin.
+         */
         public NodeIntent(
                 String name,
                 String uid,
@@ -152,13 +154,17 @@ public record Intent(
             return access == null ? CloudAccess.PODS : access;
         }
 
-        /** Whether Calico attaches its pods, and the Fabric does not say so. */
+        /**
+         * Returns whether Calico attaches the node's pods although the Fabric does not declare Calico as its cloud CNI.
+         */
         public boolean ofCalico() {
             return !blocks.isEmpty();
         }
     }
 
-    /** A {@code Community} manifest. Members are {@code cluster.node}. */
+    /**
+     * The desired state from a {@code Community} manifest. Members are written as {@code cluster.node}.
+     */
     public record CommunityIntent(String name, SortedSet<String> members) {
         public CommunityIntent {
             members = Collections.unmodifiableSortedSet(new TreeSet<>(members));
@@ -166,10 +172,9 @@ public record Intent(
     }
 
     /**
-     * A service as it is wanted.
-     *
-     * @param spec without pods
-     * @param podsByNode by the names of their nodes; under the empty name, what runs on none
+     * The desired state of a service and its pods.
+     * @param spec the service without its pods
+     * @param podsByNode the pods by node name; endpoints that run on no node are under the empty name
      */
     public record ServiceIntent(
             ServiceSpec spec, SortedMap<String, SortedSet<ServiceSpec.Pod>> podsByNode) {
@@ -185,7 +190,9 @@ public record Intent(
         }
     }
 
-    /** The same with its services as they are published: large ones in {@link ServiceParts}. */
+    /**
+     * Returns this intent with large services split into {@link ServiceParts}, as they are published.
+     */
     public Intent inParts() {
         var parts = new TreeMap<>(services);
         services.forEach((id, service) -> {

@@ -7,17 +7,18 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 
 /**
- * An IPv4 or IPv6 address. Ordered by family, then by number; an IPv4-mapped IPv6 literal is the
- * IPv4 address it maps.
+ * An IPv4 or IPv6 address, ordered by family and then numerically. An IPv4-mapped IPv6 literal is parsed as the IPv4 address.
  */
 public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
     public IpAddress {
         if (bytes.size() != 4 && bytes.size() != 16) {
-            throw new IllegalArgumentException("an address has 4 or 16 bytes, not " + bytes.size());
+            throw new IllegalArgumentException("an IP address must have 4 or 16 bytes, got " + bytes.size());
         }
     }
 
-    /** Parses a literal; names are never resolved. */
+    /**
+     * Parses an IP address literal. Host names are rejected, never resolved.
+     */
     public static IpAddress parse(String literal) {
         try {
             return new IpAddress(Bytes.of(InetAddress.ofLiteral(literal).getAddress()));
@@ -39,12 +40,16 @@ public record IpAddress(Bytes bytes) implements Comparable<IpAddress> {
         return bytes.size() == 16;
     }
 
-    /** The length of a prefix that holds this address alone: 32 or 128. */
+    /**
+     * Returns the size of the address in bits: 32 or 128.
+     */
     public int bits() {
         return bytes.size() * 8;
     }
 
-    /** Whether other machines could reach it: not loopback, link-local, multicast or "any". */
+    /**
+     * Returns whether the address is routable, that is, not a loopback, link-local, multicast or wildcard address.
+     */
     public boolean isOfUseToOthers() {
         var inet = toInetAddress();
         return !inet.isLoopbackAddress()

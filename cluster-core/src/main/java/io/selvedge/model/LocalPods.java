@@ -8,11 +8,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The pods of services that a node really runs, by the node itself, and where the API is wrong
- * about them. It overrules the API only where it says so: what a node said before it fell silent
- * hides no pod that came later.
- *
- * @param unheard whether the node has been cut off for so long that the API takes it for dead
+ * A record in which a node lists the service pods that it actually runs and corrects outdated data from the Kubernetes API. It overrides the API only for the pods that it lists, so an old record from an unresponsive node cannot hide newer pods.
+ * @param unheard whether the node has been disconnected for so long that Kubernetes is assumed to consider it down
  */
 public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Payload {
     public static final LocalPods NONE = new LocalPods(new TreeSet<>(), false);
@@ -21,28 +18,34 @@ public record LocalPods(SortedSet<Entry> entries, boolean unheard) implements Pa
         entries = Collections.unmodifiableSortedSet(new TreeSet<>(entries));
     }
 
-    /** What the node says against the API. */
+    /**
+     * The state of a pod as reported by its node, which can override the Kubernetes API.
+     */
     public enum Claim {
-        /** Nothing: it runs, and whether it is ready the API knows. */
+        /**
+         * The pod is running. Its readiness is taken from the Kubernetes API.
+         */
         RUNNING,
         READY,
         UNREADY,
-        /** Nothing of that name runs at that address. */
+        /**
+         * No pod with this name is running at this address.
+         */
         GONE
     }
 
     /**
-     * One address of a pod, for one service. Their order tells all apart that differ, so that sets
-     * of them are equal only where they say the same.
-     *
-     * @param service as {@code namespace/name}
-     * @param basis the version of the service that the API has to go beyond to have the last word
-     * @param since when the claim was made, in seconds of the node's wall clock
+     * The reported state of one pod address for one service. The natural order is consistent with {@code equals}, so sorted sets of entries are equal only if all fields match.
+     * @param service the service, as {@code namespace/name}
+     * @param basis the service version on which the claim is based; data from the Kubernetes API takes precedence only once it has a newer version
+     * @param since the time of the claim, in seconds of the node's wall clock
      */
     public record Entry(
             String service, String pod, IpAddress address, Claim claim, Version basis, long since)
             implements Comparable<Entry> {
-        /** By what they speak of, whatever they say. */
+        /**
+         * Orders entries by service, pod and address, ignoring the reported state.
+         */
         public static final Comparator<Entry> BY_POD =
                 Comparator.comparing(Entry::service)
                         .thenComparing(Entry::pod)

@@ -8,27 +8,29 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * What was last made of each of many things, of which few change from one round to the next. Owned
- * by one thread.
- *
- * @param <I> all that a result depends on; immutable, and cheaper to compare than to work on
+ * Caches the latest result for each name and recomputes it only when its input changes. Suits many items of which few change between rounds. Not thread-safe.
+ * @param <I> everything that a result depends on; must be immutable and cheaper to compare than to process
  */
 public final class Memo<I, O> {
     private final Map<String, Made<I, O>> made = new HashMap<>();
 
     private record Made<I, O>(I of, O result) {}
 
-    /** The former result under this name if it was made of the same, else a new one. */
+    /**
+     * Returns the cached result for the name if its input is unchanged, and otherwise computes and caches a new result.
+     */
     public O get(String name, I input, Supplier<O> make) {
         var known = made.get(name);
         var result = known != null && known.of().equals(input) ? known.result() : make.get();
         made.put(
                 name,
-                new Made<>(input, result)); // Also when equal, so that the former input can go.
+                new Made<>(input, result)); // Also if equal, so that the old input can be freed.
         return result;
     }
 
-    /** Forgets all other names. */
+    /**
+     * Evicts all entries except those with the given names.
+     */
     public void retain(Set<String> names) {
         made.keySet().retainAll(names);
     }

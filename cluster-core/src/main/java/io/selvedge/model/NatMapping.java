@@ -3,9 +3,8 @@
 package io.selvedge.model;
 
 /**
- * What a NAT makes of the port of a node's direct tunnels (RFC 4787, 4.1), by the node itself (N5).
- *
- * @param varies whether each destination was seen to get another port, as from a symmetric NAT
+ * A record in which a node publishes the external address and port that a NAT assigned to its direct tunnels (RFC 4787, section 4.1).
+ * @param varies whether the port was observed to differ per destination, as with a symmetric NAT
  */
 public record NatMapping(IpAddress address, int port, boolean varies) implements Payload {
     @Override

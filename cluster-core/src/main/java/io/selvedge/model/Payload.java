@@ -14,7 +14,9 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What a record says. Every case is immutable, and its collections are sorted. */
+/**
+ * The content of a record. All implementations are immutable, and their collections are sorted.
+ */
 public sealed interface Payload
         permits Payload.FabricSettings,
                 Payload.NodeGrant,
@@ -32,12 +34,10 @@ public sealed interface Payload
     RecordType type();
 
     /**
-     * The fabric as a whole, by the authority; exactly one.
-     *
-     * @param connectors the connectors, with the public addresses by which edges first reach them
-     * @param mtu of pods and tunnels, in bytes
-     * @param lanKey what older nodes seal announcements on a LAN with: {@value #LAN_KEY_SIZE}
-     *     bytes. No authority makes one any more, for a record is read by all, in backups too
+     * The fabric-wide settings, published by the authority. A fabric has exactly one such record.
+     * @param connectors the connectors, with the public addresses at which edges first contact them
+     * @param mtu the MTU of pods and tunnels, in bytes
+     * @param lanKey the legacy key of {@value #LAN_KEY_SIZE} bytes with which older nodes encrypt LAN announcements. Authorities no longer generate it, because records are readable by all nodes and in backups.
      */
     record FabricSettings(
             String cluster,
@@ -55,7 +55,7 @@ public sealed interface Payload
         public FabricSettings {
             if (lanKey.size() != 0 && lanKey.size() != LAN_KEY_SIZE) {
                 throw new IllegalArgumentException(
-                        "a LAN key has %d bytes or none, not %d"
+                        "the LAN key must be empty or have %d bytes, got %d"
                                 .formatted(LAN_KEY_SIZE, lanKey.size()));
             }
             clusterCidrs = sorted(clusterCidrs);
@@ -65,7 +65,9 @@ public sealed interface Payload
             connectors = Collections.unmodifiableSortedMap(copy);
         }
 
-        /** The settings of a fabric whose connectors have the usual ports. */
+        /**
+         * Creates settings with the default connector ports.
+         */
         public FabricSettings(
                 String cluster,
                 SortedSet<Cidr> clusterCidrs,
@@ -87,7 +89,9 @@ public sealed interface Payload
                     ConnectorPorts.USUAL);
         }
 
-        /** The settings of a fabric without such a key, whose cloud has nothing but connectors. */
+        /**
+         * Creates settings without a LAN key, for a cloud that consists only of connectors.
+         */
         public FabricSettings(
                 String cluster,
                 SortedSet<Cidr> clusterCidrs,
@@ -106,17 +110,23 @@ public sealed interface Payload
                     CloudNetwork.NONE);
         }
 
-        /** Whether one connector can take over from another. */
+        /**
+         * Returns whether the fabric has more than one connector, so that failover is possible.
+         */
         public boolean hasStandby() {
             return connectors.size() > 1;
         }
 
-        /** Whether pods of the cluster, or its nodes, have IPv6 addresses. */
+        /**
+         * Returns whether the fabric uses IPv6 for pod addresses or fabric addresses.
+         */
         public boolean hasV6() {
             return fabricCidr.isV6() || clusterCidrs.stream().anyMatch(Cidr::isV6);
         }
 
-        /** Says where it is, not what: a key has no place in a log. */
+        /**
+         * Omits the LAN key, which must not appear in logs.
+         */
         @Override
         public String toString() {
             return "FabricSettings[%s, %s, %s, %s, connectors %s, mtu %d]"
@@ -130,17 +140,13 @@ public sealed interface Payload
     }
 
     /**
-     * That a node belongs to the fabric, and as what. The subject of the record is the node.
-     *
-     * @param site the node's only source of a site; never observed
-     * @param publicAddresses underlay addresses that an operator annotated as reachable by anybody
+     * Admits a node to the fabric and defines its roles, addresses and keys. The subject of the record is the node.
+     * @param site the node's site; it comes only from the grant and is never inferred from the network
+     * @param publicAddresses the underlay addresses that an operator annotated as publicly reachable
      * @param communities the names of the Communities that the node may be a member of
-     * @param backbone nodes of other sites to which this one keeps a tunnel for control alone, so
-     *     that sites without a common Community still hear each other; their grants name this node
-     * @param possession the proof that the holder of both keys lets the writer grant them; empty
-     *     without one
-     * @param publicPort the UDP port of its public addresses that leads to its port 4500; 0 for
-     *     IKE's own
+     * @param backbone nodes in other sites to which this node maintains a control-only tunnel, so that sites without a common Community still exchange records; their grants list this node too
+     * @param possession the proof that the owner of both keys allows the writer to grant them; empty if there is no proof
+     * @param publicPort the UDP port on the public addresses that is forwarded to the node's port 4500; 0 for the standard IKE ports
      */
     record NodeGrant(
             String name,
@@ -169,7 +175,9 @@ public sealed interface Payload
             backbone = sorted(backbone);
         }
 
-        /** A grant without a proof of possession. */
+        /**
+         * Creates a grant without a proof of possession.
+         */
         public NodeGrant(
                 String name,
                 SortedSet<Role> roles,
@@ -206,23 +214,29 @@ public sealed interface Payload
         }
 
         /**
-         * Whether one of the two is an edge that is closed to the cloud, and the other is there.
+         * Returns whether traffic between the two nodes is blocked, because one is an edge that denies cloud access and the other is in the cloud.
          */
         public boolean isClosedTo(NodeGrant other) {
             return isEdge() != other.isEdge() && (access.denied() || other.access.denied());
         }
 
-        /** Whether the authority lives on it: neither on edges nor on cloud agents. */
+        /**
+         * Returns whether the node can host the authority. Edges and cloud agents cannot.
+         */
         public boolean hasAuthority() {
             return roles.contains(Role.CLOUD) || (isConnector() && !roles.contains(Role.AGENT));
         }
 
-        /** Whether it speaks for many, and so may say more than one node has to. */
+        /**
+         * Returns whether the node is a connector or can host the authority. Such nodes act for many other nodes and therefore have higher rate limits.
+         */
         public boolean isHub() {
             return hasAuthority() || isConnector();
         }
 
-        /** Whether it is an edge that relays within its Communities when no connector is left. */
+        /**
+         * Returns whether the node is an edge that relays traffic within its Communities when no connector is available.
+         */
         public boolean isRelay() {
             return isEdge() && roles.contains(Role.RELAY);
         }
@@ -237,7 +251,9 @@ public sealed interface Payload
         }
     }
 
-    /** Who may talk to whom: every pair of its members. The subject's uid is the name. */
+    /**
+     * A group of nodes whose members may all communicate with each other. The UID of the record's subject is the Community name.
+     */
     record Community(String name, SortedSet<Subject> members) implements Payload {
         public Community {
             members = sorted(members);
@@ -250,10 +266,9 @@ public sealed interface Payload
     }
 
     /**
-     * Where a node's IKE daemon listens, by the node itself.
-     *
-     * @param addresses underlay addresses of the node, at most {@value #MAX_ADDRESSES}
-     * @param port the IKE port; 500 also means 4500 for NAT traversal (RFC 7296)
+     * A record in which a node publishes the addresses and port on which its IKE daemon listens.
+     * @param addresses the node's underlay addresses, at most {@value #MAX_ADDRESSES}
+     * @param port the IKE port; 500 implies 4500 for NAT traversal (RFC 7296)
      */
     record Endpoint(List<IpAddress> addresses, int port, String backend, long incarnation)
             implements Payload {
@@ -263,7 +278,7 @@ public sealed interface Payload
             addresses = List.copyOf(addresses);
             if (addresses.size() > MAX_ADDRESSES) {
                 throw new IllegalArgumentException(
-                        "an endpoint has at most %d addresses, not %d"
+                        "an endpoint can have at most %d addresses, got %d"
                                 .formatted(MAX_ADDRESSES, addresses.size()));
             }
         }
@@ -274,7 +289,9 @@ public sealed interface Payload
         }
     }
 
-    /** From where a connector sees a node come: its address after any NAT. */
+    /**
+     * A record in which a connector publishes the source address and port that it observes for a node, after any NAT.
+     */
     record Observation(IpAddress address, int port, boolean behindNat) implements Payload {
         @Override
         public RecordType type() {
@@ -283,16 +300,17 @@ public sealed interface Payload
     }
 
     /**
-     * A record key that nobody may trust again. Absorbing: it never expires, nothing undoes it.
-     *
-     * @param holder null unless a node ended with it
+     * Permanently revokes a record key. A revocation never expires and cannot be undone.
+     * @param holder the node that was removed together with the key; null if no node was removed
      */
     record Revocation(RecordKey revoked, String reason, @Nullable Holder holder)
             implements Payload {
         private static final Pattern OF_NODE =
                 Pattern.compile("node ([^\\s/]+) is no longer wanted");
 
-        /** Who had the key, and the address that is never another's. */
+        /**
+         * The node that owned a revoked key, and its fabric address, which is never reused.
+         */
         public record Holder(Subject node, IpAddress fabricAddress) {}
 
         public Revocation(RecordKey revoked, String reason) {
@@ -300,21 +318,24 @@ public sealed interface Payload
         }
 
         /**
-         * Of a node that ends. Its grant dies, so this is what is left of its name and address for
-         * an authority that lost all it knew.
+         * Creates the revocation for a removed node. The node's grant is deleted, so an authority that has lost its state can recover the node's name and address only from this record.
          */
         public static Revocation ofNode(RecordKey key, String name, @Nullable Holder holder) {
             return new Revocation(key, "node %s is no longer wanted".formatted(name), holder);
         }
 
-        /** Journals have this text, so one without a holder reads as it always did. */
+        /**
+         * Omits a null holder, so that the text matches what existing journals contain.
+         */
         @Override
         public String toString() {
             return "Revocation[revoked=%s, reason=%s%s]"
                     .formatted(revoked, reason, holder == null ? "" : ", holder=" + holder);
         }
 
-        /** The name of the node that ended, if one did. */
+        /**
+         * Returns the name of the removed node, if the key was revoked because of a node removal.
+         */
         public Optional<String> node() {
             var said = OF_NODE.matcher(reason);
             return said.matches() ? Optional.of(said.group(1)) : Optional.empty();
@@ -327,13 +348,14 @@ public sealed interface Payload
     }
 
     /**
-     * Whom the fabric trusts, by the offline root; exactly one counts. The authorities are in the
-     * order of their keys, at most {@value #MAX_AUTHORITIES}, and none is listed twice.
+     * Lists the authorities that the fabric trusts, signed by the offline root key. Only one bundle is in effect at a time. It contains at most {@value #MAX_AUTHORITIES} distinct authorities, sorted by key.
      */
     record TrustBundle(List<Authority> authorities) implements Payload {
         public static final int MAX_AUTHORITIES = 64;
 
-        /** A key that may publish, and how far its word reaches. */
+        /**
+         * An authority's signing key and the constraints on what it may publish.
+         */
         public record Authority(RecordKey key, AuthorityConstraints limits) {}
 
         public TrustBundle {
@@ -341,11 +363,11 @@ public sealed interface Payload
                     authorities.stream().sorted(Comparator.comparing(Authority::key)).toList();
             if (authorities.size() > MAX_AUTHORITIES) {
                 throw new IllegalArgumentException(
-                        "a trust bundle lists at most %d authorities, not %d"
+                        "a trust bundle can list at most %d authorities, got %d"
                                 .formatted(MAX_AUTHORITIES, authorities.size()));
             }
             if (authorities.stream().map(Authority::key).distinct().count() < authorities.size()) {
-                throw new IllegalArgumentException("a trust bundle lists an authority once");
+                throw new IllegalArgumentException("a trust bundle must not list the same authority twice");
             }
         }
 
@@ -356,11 +378,8 @@ public sealed interface Payload
     }
 
     /**
-     * Which of an authority's records in a scope are alive, in slices: whatever it published there
-     * up to this publication and no slice lists is dead.
-     *
-     * @param live hashes of (type, subject), {@value #HASH_SIZE} bytes each, at most {@value
-     *     #MAX_LIVE} in a slice
+     * One slice of an authority's list of its live records in a scope. A record that the authority published in the scope up to this publication is deleted if no slice lists it.
+     * @param live the hashes of (type, subject) of the live records, {@value #HASH_SIZE} bytes each and at most {@value #MAX_LIVE} per slice
      */
     record Roster(long publication, int slice, int slices, SortedSet<Bytes> live)
             implements Payload {
@@ -370,19 +389,19 @@ public sealed interface Payload
         public Roster {
             live = sorted(live);
             if (publication < 1) {
-                throw new IllegalArgumentException("a publication counts from one");
+                throw new IllegalArgumentException("the publication number must be at least 1");
             }
             if (slice < 0 || slice >= slices) {
                 throw new IllegalArgumentException(
-                        "slice %d of %d does not exist".formatted(slice, slices));
+                        "slice index %d is out of range for %d slices".formatted(slice, slices));
             }
             if (live.size() > MAX_LIVE) {
                 throw new IllegalArgumentException(
-                        "a slice of a roster lists at most %d records, not %d"
+                        "a roster slice can list at most %d records, got %d"
                                 .formatted(MAX_LIVE, live.size()));
             }
             if (live.stream().anyMatch(hash -> hash.size() != HASH_SIZE)) {
-                throw new IllegalArgumentException("a hash has " + HASH_SIZE + " bytes");
+                throw new IllegalArgumentException("each roster hash must have " + HASH_SIZE + " bytes");
             }
         }
 

@@ -7,15 +7,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * How far a node has found its peers to be, by the node itself; coarse, so that it seldom changes.
- *
- * @param distances by peer, how often {@value #NEAR_MILLIS} ms must be doubled to hold a round
- *     trip; peers of 0 are left out
+ * A record in which a node publishes its round-trip times to its peers. The values are coarse, so that the record rarely changes.
+ * @param distances for each peer, the smallest n for which the round-trip time is at most {@value #BASE_RTT_MILLIS} ms times 2^n; peers with n = 0 are omitted
  */
 public record PeerLatencies(SortedMap<Subject, Integer> distances) implements Payload {
     public static final PeerLatencies NONE = new PeerLatencies(new TreeMap<>());
 
-    /** Round trips up to this are all alike. */
+    /**
+     * Round-trip times up to this many milliseconds are all treated as equal.
+     */
     public static final int NEAR_MILLIS = 16;
 
     public static final int DISTANCE_MAX = 6;

@@ -3,8 +3,7 @@
 package io.selvedge.model;
 
 /**
- * The type of a record, by the number that travels on the wire and is never given twice. A type
- * that this version does not know is kept and passed on untouched.
+ * The type of a record, identified by its number on the wire. Numbers are never reused. Records of an unknown type are stored and forwarded unchanged.
  */
 public record RecordType(int number) implements Comparable<RecordType> {
     public static final RecordType FABRIC_SETTINGS = new RecordType(1);

@@ -8,11 +8,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node decided or observed, for the authority to journal. Each takes a number of the node's
- * sequence; a {@link Gap} takes those of all that it stands for.
+ * A decision or observation that a node sends to the authority to be journaled. Each report uses one of the node's sequence numbers. A {@link Gap} uses the numbers of all the reports that it replaces.
  */
 public sealed interface Report {
-    /** What may be left out first when there is no room for all. */
+    /**
+     * The priority of a report. Telemetry is dropped first when space runs out.
+     */
     enum Weight {
         DECISION,
         TELEMETRY
@@ -22,29 +23,34 @@ public sealed interface Report {
         return Weight.DECISION;
     }
 
-    /** How many numbers it takes. */
+    /**
+     * Returns how many sequence numbers this report uses.
+     */
     default long numbers() {
         return 1;
     }
 
-    /** The node's process began; what an earlier one had yet to put on disk is lost. */
+    /**
+     * Reports that the node process started. Reports that the previous process had not yet written to disk are lost.
+     */
     record Started(Cause cause) implements Report {}
 
     /**
-     * Other records led to another plan.
-     *
-     * @param added resources and peers that are planned newly
-     * @param removed those planned no more
+     * Reports that changed records resulted in a new plan for the node.
+     * @param added the number of resources and peers added to the plan
+     * @param removed the number of resources and peers removed from the plan
      */
     record PlanChanged(int added, int removed, Cause cause) implements Report {
         public PlanChanged {
             if (added < 0 || removed < 0) {
-                throw new IllegalArgumentException("a plan changes by counts");
+                throw new IllegalArgumentException("the counts of added and removed items must not be negative");
             }
         }
     }
 
-    /** The life of a tunnel, as one end sees it. */
+    /**
+     * Reports a state change of a tunnel, as observed by one of its two nodes.
+     */
     record Tunnel(Subject peer, Stage stage, Way way, Cause cause) implements Report {
         @Override
         public Weight weight() {
@@ -53,11 +59,9 @@ public sealed interface Report {
     }
 
     /**
-     * All peers that the node plans, of those in a range: whatever it reported of another there has
-     * ended, also when the word of that was lost. Each is true by itself.
-     *
-     * @param after the range begins behind this one; null from the first
-     * @param open whether the range is open at its end; else it ends with the last of the peers
+     * Lists all peers in the node's plan within a range of subjects. Any other previously reported tunnel in the range has been removed, even if the report of its removal was lost. Each inventory is valid independently of the others.
+     * @param after the exclusive lower bound of the range; null if unbounded
+     * @param open whether the range has no upper bound; otherwise it ends with the last of {@code peers}
      */
     record Inventory(@Nullable Subject after, SortedSet<Subject> peers, boolean open)
             implements Report {
@@ -67,12 +71,14 @@ public sealed interface Report {
             peers = Collections.unmodifiableSortedSet(new TreeSet<>(peers));
             if (peers.size() > PEERS_MAX || (peers.isEmpty() && !open)) {
                 throw new IllegalArgumentException(
-                        "an inventory has up to %d peers, and only the last may have none"
+                        ("an inventory can list at most %d peers, and only the last" + " inventory may be empty")
                                 .formatted(PEERS_MAX));
             }
         }
 
-        /** Whether it says that a peer is not planned. */
+        /**
+         * Returns whether the peer is within this inventory's range but not listed, and therefore not in the node's plan.
+         */
         public boolean lacks(Subject peer) {
             return (after == null || after.compareTo(peer) < 0)
                     && (open || peer.compareTo(peers.last()) < 0)
@@ -80,25 +86,41 @@ public sealed interface Report {
         }
     }
 
-    /** What became of a tunnel. */
+    /**
+     * The lifecycle events of a tunnel.
+     */
     enum Stage {
         PLANNED,
-        /** Its own path carries. */
+        /**
+         * The tunnel is healthy on its own path, without a relay.
+         */
         ESTABLISHED,
-        /** The relay carries. */
+        /**
+         * Traffic to the peer flows through the relay.
+         */
         RELAYED,
-        /** Nothing carries. */
+        /**
+         * No path to the peer is healthy.
+         */
         LOST,
-        /** Another path carries, or the peer's address is another one. */
+        /**
+         * Traffic switched to another path, or the peer's address changed.
+         */
         MOVED,
         REKEYED,
-        /** The peer, or this node, would not have it. */
+        /**
+         * The peer or this node rejected the tunnel.
+         */
         REFUSED,
-        /** Planned no more. */
+        /**
+         * The tunnel was removed from the plan.
+         */
         REMOVED
     }
 
-    /** How packets go to the peer since. */
+    /**
+     * The path that packets to the peer take after the reported event.
+     */
     enum Way {
         DIRECT,
         LAN,
@@ -107,15 +129,14 @@ public sealed interface Report {
     }
 
     /**
-     * Something that others sent was not taken in.
-     *
-     * @param from who sent it, by address or subject
-     * @param times how often, since the last report of the same
+     * Reports that the node rejected a record or datagram that it received.
+     * @param from the address or subject of the sender
+     * @param times the number of occurrences since the same rejection was last reported
      */
     record RecordRefused(String from, int times, Cause cause) implements Report {
         public RecordRefused {
             if (times < 1 || from.length() > Cause.TEXT_MAX) {
-                throw new IllegalArgumentException("what was refused was sent, by somebody");
+                throw new IllegalArgumentException("a rejection report needs a count of at least 1 and a sender name" + " within the length limit");
             }
         }
 
@@ -125,51 +146,60 @@ public sealed interface Report {
         }
     }
 
-    /** Somebody had changed the machine, and it holds the plan again. */
+    /**
+     * Reports that something else modified the host's configuration and that the node restored it to match the plan.
+     */
     record DriftHealed(String driver, int operations, Cause cause) implements Report {
         public DriftHealed {
             if (operations < 1 || driver.length() > Cause.TEXT_MAX) {
-                throw new IllegalArgumentException("healing takes operations of a driver");
+                throw new IllegalArgumentException("a drift report needs at least 1 operation and a driver name within" + " the length limit");
             }
         }
     }
 
     /**
-     * Something is wrong on the node's machine, or no longer.
-     *
-     * @param part of the node, which says so
-     * @param cause what is wrong, or was
+     * Reports that a fault occurred on the node's host, or that it was resolved.
+     * @param part the node component that reports the fault
+     * @param mended whether the fault has been resolved
+     * @param cause the description of the fault
      */
     record Fault(String part, boolean mended, Cause cause) implements Report {
         public Fault {
             if (part.isBlank() || part.length() > Cause.TEXT_MAX) {
-                throw new IllegalArgumentException("a fault is one of a part of the node");
+                throw new IllegalArgumentException("a fault report needs a non-blank component name within the length limit");
             }
         }
     }
 
     /**
-     * Reports that nobody will hear.
-     *
-     * @param numbers how many; when the disk lost them, those that are known to be lost, or 1
-     * @param since the moment of the first, or before it
+     * A placeholder for reports that were dropped or lost and will never be delivered.
+     * @param numbers the number of missing reports; after a disk loss, the number known to be lost, or 1
+     * @param since a time at or before the first missing report
      */
     record Gap(Why why, long numbers, Hlc since) implements Report {
         public Gap {
             if (numbers < 1) {
-                throw new IllegalArgumentException("a gap takes a number");
+                throw new IllegalArgumentException("a gap must cover at least one sequence number");
             }
         }
 
-        /** Why there is a gap. */
+        /**
+         * The reason why reports are missing.
+         */
         public enum Why {
-            /** The room was bounded, and others mattered more. */
+            /**
+             * The outbox was full, and other reports had higher priority.
+             */
             NO_ROOM,
-            /** The disk was new, or torn by a crash, or had rotted. */
+            /**
+             * The disk was new, a crash left a partial write, or the data was corrupt.
+             */
             DISK
         }
     }
 
-    /** What a newer version reports, as it came. */
+    /**
+     * A report of a type from a newer version, preserved as raw bytes.
+     */
     record Unknown(Bytes raw) implements Report {}
 }

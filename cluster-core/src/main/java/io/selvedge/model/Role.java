@@ -2,15 +2,21 @@
 // Copyright the Selvedge authors
 package io.selvedge.model;
 
-/** What a node is in the fabric. A connector is a cloud node too, or a cloud agent. */
+/**
+ * The role of a node in the fabric. A connector also has the role {@code CLOUD} or {@code AGENT}.
+ */
 public enum Role {
     CLOUD,
     CONNECTOR,
     EDGE,
 
-    /** A cloud agent: its pods are the cloud's, and it has no part in the authority. */
+    /**
+     * A cloud agent: its pods belong to the cloud network, but it does not host the authority.
+     */
     AGENT,
-    /** An edge that is trusted with the packets of its Communities, when no connector is left. */
+    /**
+     * An edge that is trusted to relay the traffic of its Communities when no connector is available.
+     */
     RELAY;
 
     @Override

@@ -5,9 +5,13 @@ package io.selvedge.model;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Who keeps a record: nodes subscribe to scopes, and digests are per scope. */
+/**
+ * A unit of replication that determines which nodes store a record. Nodes subscribe to scopes and compare one digest per scope.
+ */
 public sealed interface Scope extends Comparable<Scope> {
-    /** Trust, settings and revocations: every node. */
+    /**
+     * The scope for the trust bundle, settings and revocations. Every node replicates it.
+     */
     record Fabric() implements Scope {
         @Override
         public String toString() {
@@ -15,7 +19,9 @@ public sealed interface Scope extends Comparable<Scope> {
         }
     }
 
-    /** The nodes of one site. */
+    /**
+     * The scope that the nodes of one site replicate.
+     */
     record Site(String name) implements Scope {
         @Override
         public String toString() {
@@ -23,7 +29,9 @@ public sealed interface Scope extends Comparable<Scope> {
         }
     }
 
-    /** The members of one Community, by its name. */
+    /**
+     * The scope that the members of the named Community replicate.
+     */
     record OfCommunity(String name) implements Scope {
         @Override
         public String toString() {
@@ -32,16 +40,17 @@ public sealed interface Scope extends Comparable<Scope> {
     }
 
     /**
-     * One of the {@link #SHELVES} that all nodes keep services on. Before edges served any, each
-     * service had a scope of its own, by {@code namespace/name}: such ones remain on cloud nodes.
+     * The scope of one of the service {@link #SHARDS}, which all nodes replicate. Older versions used one scope per service, named {@code namespace/name}; such scopes remain on cloud nodes.
      */
     record OfService(String name) implements Scope {
-        /** Enough that a change digests little, and few enough to be announced in one datagram. */
+        /**
+         * The service shards. There are enough that a change requires little rehashing, and few enough to announce them all in one datagram.
+         */
         public static final List<OfService> SHELVES =
                 IntStream.range(0, 32).mapToObj(shelf -> new OfService("#" + shelf)).toList();
 
         /**
-         * The number of the shelf of a service, by {@code namespace/name}, and of all its parts.
+         * Returns the number of the shard that stores all parts of the service with the given {@code namespace/name}.
          */
         public static int shelf(String service) {
             return Math.floorMod(ServiceParts.serviceOf(service).hashCode(), SHELVES.size());
@@ -57,7 +66,9 @@ public sealed interface Scope extends Comparable<Scope> {
         }
     }
 
-    /** One node and those that may talk to it. */
+    /**
+     * The scope for records about one node. The node and the peers that may communicate with it replicate it.
+     */
     record OfNode(Subject node) implements Scope {
         @Override
         public String toString() {
@@ -79,12 +90,12 @@ public sealed interface Scope extends Comparable<Scope> {
             case "community" -> new OfCommunity(rest);
             case "service" -> new OfService(rest);
             case "node" -> new OfNode(Subject.parse(rest));
-            default -> throw new IllegalArgumentException("'" + text + "' is not a scope");
+            default -> throw new IllegalArgumentException("'" + text + "' is not a valid scope");
         };
     }
 
     /**
-     * In the order of their texts, which are not made for the kinds that there are thousands of.
+     * Orders scopes by their string form. Avoids building the strings for node and service scopes, of which there can be thousands.
      */
     @Override
     default int compareTo(Scope other) {

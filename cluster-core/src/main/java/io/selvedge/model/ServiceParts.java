@@ -11,12 +11,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a service with more pods than a record holds is cut: the first part bears its name, the
- * others {@code name#1} and so on. A pod that comes or goes moves at most one other, so that the
- * parts may arrive in any order.
+ * Splits a service that has too many pods for one record into parts. The first part has the service's name, and the others are named {@code name#1} and so on. Adding or removing a pod moves at most one other pod, so the parts may arrive in any order.
  */
 public final class ServiceParts {
-    /** The pods of the first part. */
+    /**
+     * The number of pods in the first part.
+     */
     static final int FIRST = 40;
 
     private static final int OTHERS = 63;
@@ -24,23 +24,31 @@ public final class ServiceParts {
 
     private ServiceParts() {}
 
-    /** The service that a part is of. */
+    /**
+     * Returns the name of the service that a part belongs to.
+     */
     public static String serviceOf(String part) {
         int number = part.indexOf('#');
         return number < 0 ? part : part.substring(0, number);
     }
 
-    /** What the records of a part are about. */
+    /**
+     * Returns the record subject for a service part.
+     */
     public static Subject subject(String cluster, String part) {
         return new Subject(cluster, SUBJECT + part);
     }
 
-    /** The part that a record is about; null for a subject that is none. */
+    /**
+     * Returns the name of the service part for a record subject, or null if the subject is not a service part.
+     */
     public static @Nullable String of(Subject subject) {
         return subject.uid().startsWith(SUBJECT) ? subject.uid().substring(SUBJECT.length()) : null;
     }
 
-    /** All parts, by their names. */
+    /**
+     * Splits a service and returns its parts by name.
+     */
     static SortedMap<String, ServiceIntent> cut(String id, ServiceIntent whole) {
         var parts = new TreeMap<String, SortedMap<String, SortedSet<ServiceSpec.Pod>>>();
         int placed = 0;

@@ -15,13 +15,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Service of Kubernetes with its endpoints, as the API last said them; whether a pod still
- * exists, and at what address, is for its node to say in {@link LocalPods}. One with many endpoints
- * travels in parts, which are alike but for these.
- *
- * @param clusterIps at most one of each family; none for a headless service
- * @param affinitySeconds how long a client stays with the pod it was given; 0 is not at all
- * @param more null for {@link Options#PLAIN}, as journals always had it
+ * A Kubernetes Service and its endpoints, as last read from the Kubernetes API. Each node reports in {@link LocalPods} whether its pods still exist and at which addresses. A service with many endpoints is published in parts that differ only in their endpoints.
+ * @param clusterIps at most one address per IP family; empty for a headless service
+ * @param affinitySeconds the session affinity timeout; 0 disables session affinity
+ * @param more optional settings; null instead of {@link Options#DEFAULT}, for compatibility with existing journals
  */
 public record ServiceSpec(
         String namespace,
@@ -40,11 +37,13 @@ public record ServiceSpec(
         pods = Collections.unmodifiableSortedSet(new TreeSet<>(pods));
         more = Options.PLAIN.equals(more) ? null : more;
         if (affinitySeconds < 0) {
-            throw new IllegalArgumentException("an affinity lasts 0 seconds or more");
+            throw new IllegalArgumentException("the session affinity timeout must not be negative");
         }
     }
 
-    /** The last word on a service: nothing is reached by it. */
+    /**
+     * Returns the tombstone for a deleted service, which has no addresses, ports or pods.
+     */
     public static ServiceSpec gone(String namespace, String name) {
         return new ServiceSpec(
                 namespace,
@@ -57,7 +56,9 @@ public record ServiceSpec(
                 null);
     }
 
-    /** As {@code namespace/name}. */
+    /**
+     * Returns the service's {@code namespace/name}.
+     */
     public String id() {
         return namespace + "/" + name;
     }
@@ -88,7 +89,9 @@ public record ServiceSpec(
         return RecordType.SERVICE_SPEC;
     }
 
-    /** Journals have it so. */
+    /**
+     * Returns the format that existing journals contain, which must not change.
+     */
     @Override
     public String toString() {
         return "ServiceSpec[namespace=%s, name=%s, clusterIps=%s, ports=%s, affinitySeconds=%d, distribution=%s, pods=%s%s]"
@@ -107,11 +110,17 @@ public record ServiceSpec(
         return value == null ? "" : ", " + name + "=" + value;
     }
 
-    /** How connections are spread over pods. */
+    /**
+     * The policy for distributing connections over the pods of a service.
+     */
     public enum Distribution {
-        /** To the nearest, by {@link Options#nearness}. */
+        /**
+         * Prefers the pods closest to the client, according to {@link Options#nearness}.
+         */
         NEAREST,
-        /** To all alike, or as their hints say (KEP-3015). */
+        /**
+         * Distributes connections evenly, or according to the pods' topology hints (KEP-3015).
+         */
         EVEN;
 
         @Override
@@ -120,7 +129,9 @@ public record ServiceSpec(
         }
     }
 
-    /** What a client and a pod have in common. */
+    /**
+     * A topology level that a client and a pod can share, from narrowest to widest.
+     */
     public enum Nearness {
         NODE,
         SITE,
@@ -135,15 +146,14 @@ public record ServiceSpec(
     }
 
     /**
-     * What not every service says.
-     *
-     * @param selector the labels of its pods; none where somebody else says which they are
-     * @param nearness the steps by which pods are looked for; none for all five
-     * @param internalLocal whether the ClusterIP leads to pods of the client's node alone
-     * @param externalLocal the same of a NodePort, for clients outside the cluster
-     * @param unreadyServe {@code publishNotReadyAddresses}
-     * @param externalName empty unless it is but another name
-     * @param global whether it has names in the zone {@code global}, too
+     * The optional settings of a service.
+     * @param selector the label selector for its pods; empty if the endpoints are managed externally
+     * @param nearness the topology levels in which to search for pods, in order; empty for all five
+     * @param internalLocal whether the ClusterIP routes only to pods on the client's node
+     * @param externalLocal whether a NodePort routes clients outside the cluster only to pods on the receiving node
+     * @param unreadyServe the value of {@code publishNotReadyAddresses}
+     * @param externalName the DNS name for which the service is an alias; otherwise empty
+     * @param global whether the service also has DNS names in the zone {@code global}
      */
     public record Options(
             SortedMap<String, String> selector,
@@ -163,10 +173,9 @@ public record ServiceSpec(
     }
 
     /**
-     * A port of the service.
-     *
+     * A port of a Kubernetes Service.
      * @param protocol {@code TCP}, {@code UDP} or {@code SCTP}
-     * @param nodePort 0 when nodes do not listen for it
+     * @param nodePort the NodePort, or 0 if there is none
      */
     public record Port(String name, String protocol, int port, int targetPort, int nodePort)
             implements Comparable<Port> {
@@ -183,23 +192,24 @@ public record ServiceSpec(
         }
     }
 
-    /** Whether a pod takes connections (KEP-1672). */
+    /**
+     * The readiness of a pod to accept connections (KEP-1672).
+     */
     public enum Condition {
         READY,
-        /** It is ending, and serves while no other does. */
+        /**
+         * The pod is terminating and receives connections only if no other pod is ready.
+         */
         DRAINING,
         UNREADY
     }
 
     /**
-     * One address of a pod that belongs to the service, or of whatever else answers for it. Their
-     * order tells all apart that differ, so that sets of them are equal only where they say the
-     * same.
-     *
-     * @param node null for what runs on no node of the fabric
-     * @param name empty for what is no pod
-     * @param address null where its node is to say it
-     * @param more null for {@link Traits#PLAIN}, as journals always had it
+     * One endpoint address of a service, usually that of a pod. The natural order is consistent with {@code equals}, so sorted sets of endpoints are equal only if all fields match.
+     * @param node null if the endpoint does not run on a fabric node
+     * @param name the pod name; empty if the endpoint is not a pod
+     * @param address null if the pod's node reports the address
+     * @param more optional attributes; null instead of {@link Traits#DEFAULT}, for compatibility with existing journals
      */
     public record Pod(
             @Nullable Subject node, String name, @Nullable IpAddress address, @Nullable Traits more)
@@ -225,7 +235,9 @@ public record ServiceSpec(
             return new Pod(other, name, address, more);
         }
 
-        /** The port on which it answers for one of the service; 0 where it does not. */
+        /**
+         * Returns this pod's target port for a service port, or 0 if the pod does not serve that port.
+         */
         public int target(Port port) {
             return traits().targets().getOrDefault(port.name(), port.targetPort());
         }
@@ -246,10 +258,9 @@ public record ServiceSpec(
     }
 
     /**
-     * What an EndpointSlice says of a pod; texts are empty where it says nothing.
-     *
-     * @param forNodes the names of the nodes that it is hinted for
-     * @param targets by the names of the service's ports, those on which it differs from others
+     * The attributes of a pod from its EndpointSlice. Strings are empty if unset.
+     * @param forNodes the node names from the pod's topology hints
+     * @param targets the target ports, by service port name, that differ from those of the service's other pods
      */
     public record Traits(
             Condition condition,

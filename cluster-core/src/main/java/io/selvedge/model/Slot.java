@@ -4,7 +4,9 @@ package io.selvedge.model;
 
 import java.util.Comparator;
 
-/** The place in a record set for which versions compete: one writer, one subject, one type. */
+/**
+ * The key that identifies a record across its versions: scope, type, subject and writer. Only the highest version in a slot is stored.
+ */
 public record Slot(Scope scope, RecordType type, Subject subject, RecordKey writer)
         implements Comparable<Slot> {
     private static final Comparator<Slot> ORDER =

@@ -6,10 +6,9 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * A report as its node dated it.
- *
- * @param at by the node's own clock, which may be wrong; whole milliseconds
- * @param hlc higher than that of every report which the node made before
+ * A report together with the timestamps that its node assigned.
+ * @param at the node's wall-clock time, which may be wrong, truncated to milliseconds
+ * @param hlc the hybrid logical clock timestamp, which is higher than that of all earlier reports from the node
  */
 public record TimestampedReport(Instant at, Hlc hlc, Report report) {
     public TimestampedReport {

@@ -4,18 +4,22 @@ package io.selvedge.model;
 
 import java.util.Comparator;
 
-/** The version of a record, counted by its record key: a higher epoch wins over any sequence. */
+/**
+ * The version of a record, assigned from one counter per record key. Versions are ordered by epoch and then by sequence number.
+ */
 public record Version(long epoch, long sequence) implements Comparable<Version> {
     private static final Comparator<Version> ORDER =
             Comparator.comparingLong(Version::epoch).thenComparingLong(Version::sequence);
 
     public Version {
         if (epoch < 0 || sequence < 0) {
-            throw new IllegalArgumentException("a version counts from zero");
+            throw new IllegalArgumentException("the epoch and sequence number of a version must not be negative");
         }
     }
 
-    /** The version after this one; behind the last sequence number, the next epoch's first. */
+    /**
+     * Returns the next version. If the sequence number would overflow, returns the first version of the next epoch.
+     */
     public Version next() {
         return sequence < Long.MAX_VALUE
                 ? new Version(epoch, sequence + 1)

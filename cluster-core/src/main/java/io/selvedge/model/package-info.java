@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The words of the field as values: addresses, subjects, scopes, versions, and what each record
- * says. Knows no Akka, no clock, no I/O and no randomness; {@link io.selvedge.model.Payload} is the
- * way in.
+ * Immutable domain values: addresses, subjects, scopes, versions and record payloads. The package does not use Akka, clocks, I/O or randomness. Start with {@link io.selvedge.model.Payload}.
  */
 @NullMarked
 package io.selvedge.model;

@@ -5,33 +5,38 @@ package io.selvedge.paths;
 import java.time.LocalDate;
 
 /**
- * What a metered device may send and receive in a month (O9), whoever on the host does.
- *
- * @param renewsOn the day of the month, in UTC, from 1 to 28
+ * The monthly data allowance of a metered network interface. All traffic that the host sends or receives on the interface counts, not only Selvedge's.
+ * @param resetDay the day of the month on which the allowance resets, from 1 to 28, in UTC
  */
 public record DataBudget(long bytes, int renewsOn) {
 
     /**
-     * What the kernel has counted for a device.
-     *
-     * @param life differs once the counter has begun anew: by a boot, or with the device
+     * A reading of the kernel's byte counter for a network interface.
+     * @param counterId an identifier that changes when the counter restarts, after a reboot or when the interface is recreated
      */
     public record Reading(String life, long bytes) {}
 
-    /** How much has gone since a day, up to a reading. */
+    /**
+     * The number of bytes used from the start of a billing period up to the last counter reading.
+     */
     public record Usage(LocalDate since, long bytes, Reading last) {}
 
-    /** Of a device that is read for the first time: what went before is not known. */
+    /**
+     * Returns the initial usage for an interface that is read for the first time. Earlier traffic is unknown and is not counted.
+     */
     public Usage first(Reading now, LocalDate today) {
         return new Usage(begin(today), 0, now);
     }
 
+/**
+     * Adds a new counter reading to the usage, and starts a new billing period if the reset day has passed.
+     */
     public Usage after(Usage before, Reading now, LocalDate today) {
         boolean goesOn =
                 now.life().equals(before.last().life()) && now.bytes() >= before.last().bytes();
         long more = now.bytes() - (goesOn ? before.last().bytes() : 0);
         var since =
-                begin(today); // An earlier one is that of a clock that was not set since the boot.
+                begin(today); // Can be too early if the clock has not been set since boot.
         return since.isAfter(before.since())
                 ? new Usage(since, more, now)
                 : new Usage(before.since(), before.bytes() + more, now);

@@ -2,17 +2,27 @@
 // Copyright the Selvedge authors
 package io.selvedge.paths;
 
-/** Whether packets pass, by what was tried. */
+/**
+ * The health of the path to a peer, as determined by probes that follow the same route as pod traffic.
+ */
 public enum Health {
-    /** None does: the last probes, taking the way of pods' packets, brought no answer. */
+    /**
+     * No traffic passes: the most recent probes were all lost.
+     */
     DEAD,
 
-    /** Nothing was tried yet, or nobody answers who could say. */
+    /**
+     * The health is unknown because there are no recent probe results or no probe has been answered yet.
+     */
     UNKNOWN,
 
-    /** Some do. */
+    /**
+     * Only some traffic passes.
+     */
     DEGRADED,
 
-    /** Probes that take the way of pods' packets are answered. */
+    /**
+     * Probes that follow the same route as pod traffic are answered.
+     */
     CARRIES
 }

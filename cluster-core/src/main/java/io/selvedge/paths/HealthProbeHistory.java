@@ -8,48 +8,56 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What became of the probes that go to peers as pods' packets do, and what follows for the health
- * of the way there. Probes follow each other faster once one was missed, so they are counted, not
- * timed. Owned by one thread; times are milliseconds of a clock that never jumps.
+ * Stores the recent results of health probes, which follow the same route as pod traffic, and derives the health of each path. Thresholds are probe counts rather than durations, because the probe rate increases after a loss. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class HealthProbeHistory {
-    /** Missed in a row: then nothing passes. */
+    /**
+     * The number of consecutive lost probes after which a path is down.
+     */
     public static final int MISSED_DEAD = 4;
 
-    /** Missed of the last {@value #REMEMBERED}: then a way is no good. */
+    /**
+     * The number of lost probes among the last {@value #WINDOW_SIZE} at which a path is degraded.
+     */
     static final int MISSED_DEGRADED = 3;
 
     static final int REMEMBERED = 10;
 
-    /** Without news for so long, nothing is known: whoever sends the probes does not. */
+    /**
+     * The time without any probe result after which the health is unknown, because the prober is evidently not running.
+     */
     static final long SILENT_MILLIS = 50_000;
 
     private final Map<IpAddress, Trials> trials = new HashMap<>();
 
     /**
-     * What a way showed.
-     *
-     * @param health of small packets
-     * @param provenAt when the last answer came; {@link #NEVER} before the first
-     * @param missed of the last {@value #REMEMBERED} probes
+     * A summary of the recent probe results for one address.
+     * @param health the health of the path for small packets
+     * @param lastReplyAt the time of the last reply, or {@link #NEVER} before the first reply
+     * @param missed the number of lost probes among the last {@value #WINDOW_SIZE}
      */
     public record Proof(Health health, long provenAt, int missed) {
-        /** No answer came yet. */
+        /**
+         * The value of {@code lastReplyAt} before the first reply.
+         */
         public static final long NEVER = -1;
 
-        /** Nothing was tried yet. */
+        /**
+         * The summary for an address that has not been probed yet.
+         */
         public static final Proof NONE = new Proof(Health.UNKNOWN, NEVER, 0);
     }
 
-    /** The latest probe is the lowest bit, which is set when it was missed. */
+    /**
+     * The recent probe results for one address. In {@code missed}, the lowest bit is the latest probe, and a set bit means that the probe was lost.
+     */
     private record Trials(int missed, long provenAt, long at) {
         private static final int ALL = (1 << REMEMBERED) - 1;
 
         static final Trials NONE = new Trials(0, Proof.NEVER, 0);
 
         /**
-         * A way that was dead, or not there yet, begins anew: what was lost meanwhile says nothing
-         * of it.
+         * Adds a probe result. A reply on a new path, or on a path that was down, clears the history, because the earlier losses do not reflect the path's current quality.
          */
         Trials and(boolean miss, long now) {
             if (!miss && (inARow() >= MISSED_DEAD || provenAt == Proof.NEVER)) {
@@ -89,11 +97,16 @@ public final class HealthProbeHistory {
         trials.merge(address, Trials.NONE.and(true, now), (old, _) -> old.and(true, now));
     }
 
-    /** Forgets all addresses but these. */
+    /**
+     * Discards the history of all addresses except the given ones.
+     */
     public void retain(Set<IpAddress> addresses) {
         trials.keySet().retainAll(addresses);
     }
 
+/**
+     * Returns the summary of recent probe results for an address.
+     */
     public Proof of(IpAddress address, long now) {
         var known = trials.get(address);
         return known == null ? Proof.NONE : known.proof(now);

@@ -6,8 +6,7 @@ import io.selvedge.model.IpAddress;
 import java.util.Comparator;
 
 /**
- * Where a peer's IKE daemon is asked whether it is there, outside of any tunnel: an underlay
- * address and a UDP port (RFC 3948). An answer proves nothing but that packets come and go.
+ * The underlay address and port of an IKE daemon (RFC 3948), used as the target of IKE probes and other packets sent outside any tunnel. A reply to an IKE probe is unauthenticated and shows only that packets pass in both directions.
  */
 public record IkeProbe(IpAddress address, int port) implements Comparable<IkeProbe> {
     private static final Comparator<IkeProbe> ORDER =

@@ -15,15 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An IKE association as the daemon reports it.
- *
- * @param id the daemon's own unique number of it; grows with every new one. Its upper half, as that
- *     of its children's, is the number of a connector's worker
- * @param connection the name of the connection it came from
- * @param age since it was established; zero before
- * @param children the installed child SAs
- * @param transit those for what is relayed, where others are for the two ends alone; once {@link
- *     ObservedPaths#adoptedBy} has told them apart
+ * An IKE SA as reported by an IKE daemon.
+ * @param id the daemon's unique id of the SA, which increases with each new SA. On a connector, the upper 32 bits of this id and of the CHILD_SA ids are the number of the IKE worker.
+ * @param connection the name of the connection from which the SA was created
+ * @param age the time since the SA was established; zero until then
+ * @param children the installed CHILD_SAs
+ * @param transit the CHILD_SAs for relayed traffic, if the SA also has CHILD_SAs for traffic between its two ends; empty until {@link ObservedPaths#matchedTo} has separated the two kinds
  */
 public record IkeSa(
         long id,
@@ -42,7 +39,9 @@ public record IkeSa(
         transit = List.copyOf(transit);
     }
 
-    /** As a daemon tells it. */
+    /**
+     * Creates an IKE SA as a daemon reports it, with transit CHILD_SAs not yet separated from the others.
+     */
     public IkeSa(
             long id,
             String connection,
@@ -69,8 +68,8 @@ public record IkeSa(
     }
 
     /**
-     * The children that select more of the fabric than the two ends; {@code own} is this end's
-     * address in it.
+     * Returns the CHILD_SAs whose traffic selectors cover more of the fabric than the two ends of the tunnel.
+     * @param own this node's fabric address
      */
     public List<Child> wide(@Nullable IpAddress own) {
         return !transit.isEmpty()
@@ -78,7 +77,9 @@ public record IkeSa(
                 : children.stream().filter(child -> own != null && child.isWide(own)).toList();
     }
 
-    /** The same, with the wide children apart where it has others too. */
+    /**
+     * Returns a copy in which the CHILD_SAs for relayed traffic are moved to {@code transit}, provided that the SA also has other CHILD_SAs.
+     */
     IkeSa split(@Nullable IpAddress own) {
         var wide = children.size() < 2 || !transit.isEmpty() ? List.<Child>of() : wide(own);
         if (wide.isEmpty() || wide.size() == children.size()) {
@@ -99,14 +100,15 @@ public record IkeSa(
                 wide);
     }
 
-    /** How many packets went out by it. */
+    /**
+     * Returns the number of packets sent through the CHILD_SAs in {@code children}.
+     */
     public long packetsOut() {
         return children.stream().mapToLong(Child::packetsOut).sum();
     }
 
     /**
-     * The newest child's number; 0 without any. Of several that fit a packet the newest child takes
-     * it, and that need not be of the association that was begun last: one may take long.
+     * Returns the id of the newest CHILD_SA, or 0 if there is none. If several CHILD_SAs match a packet, the newest is used. It need not belong to the most recently initiated IKE SA, because a negotiation can be slow.
      */
     public long newestChild() {
         return children.stream().mapToLong(Child::id).max().orElse(0);
@@ -127,7 +129,9 @@ public record IkeSa(
                 transit);
     }
 
-    /** The same as a connector knows it, among those of its other daemons. */
+    /**
+     * Returns a copy whose ids include the worker number, which makes them unique across all IKE daemons of a connector.
+     */
     public IkeSa in(IkeWorker worker) {
         long above = (long) worker.number() << Integer.SIZE;
         return new IkeSa(
@@ -143,13 +147,17 @@ public record IkeSa(
                 children.stream().map(child -> child.numbered(above + child.id())).toList());
     }
 
-    /** Whose an association or a child is, by its id; null for the main daemon's. */
+    /**
+     * Returns the IKE worker that owns the IKE SA or CHILD_SA with the given id, or null if the main daemon owns it.
+     */
     public static @Nullable IkeWorker workerOf(long id) {
         int number = (int) (id >>> Integer.SIZE);
         return number == 0 ? null : new IkeWorker(number);
     }
 
-    /** Of two daemons' the ages tell, for each counts by itself. */
+    /**
+     * Returns whether this SA is newer than {@code other}. SAs of different daemons are compared by age, because each daemon assigns its own ids.
+     */
     public boolean isNewerThan(IkeSa other) {
         return (Objects.equals(workerOf(id), workerOf(other.id)) || age.equals(other.age))
                 ? id > other.id
@@ -160,7 +168,9 @@ public record IkeSa(
         return other.isNewerThan(this) ? other : this;
     }
 
-    /** The stages of an IKE SA's life that matter here. */
+    /**
+     * The IKE SA states that are relevant to path selection.
+     */
     public enum State {
         CONNECTING,
         ESTABLISHED,
@@ -168,13 +178,11 @@ public record IkeSa(
     }
 
     /**
-     * An installed child SA (ESP, RFC 4303).
-     *
-     * @param id the daemon's unique number of it
-     * @param local the prefixes whose packets it takes here, which may be fewer than were proposed
-     *     (RFC 7296, 2.9)
-     * @param remote those that they may go to
-     * @param spiIn the inbound SPI, in hex
+     * An installed CHILD_SA (ESP, RFC 4303).
+     * @param id the daemon's unique id of the CHILD_SA
+     * @param local the local traffic selectors, which may be narrower than proposed (RFC 7296, 2.9)
+     * @param remote the remote traffic selectors
+     * @param spiIn the inbound SPI, in hexadecimal
      */
     public record Child(
             long id,
@@ -198,7 +206,9 @@ public record IkeSa(
                     .anyMatch(cidr -> cidr.contains(own) && cidr.length() < own.bits());
         }
 
-        /** Whether it takes packets from an address to all of a prefix. */
+        /**
+         * Returns whether the traffic selectors cover packets from {@code source} to the whole prefix {@code to}.
+         */
         boolean takes(IpAddress source, Cidr to) {
             return local.stream().anyMatch(each -> each.contains(source))
                     && remote.stream().anyMatch(each -> each.contains(to));

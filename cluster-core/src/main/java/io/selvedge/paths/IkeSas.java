@@ -8,11 +8,12 @@ import io.selvedge.plan.IpsecResource.Connection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Questions to a list of associations. */
+/**
+ * Static queries and predicates on IKE SAs.
+ */
 public final class IkeSas {
     /**
-     * What {@link io.selvedge.plan.IpsecResource.Connection#name} puts behind a peer's name: of the
-     * keys, and of everything.
+     * The length of the suffix that {@link io.selvedge.plan.IpsecResource.Connection#name} appends to a peer's name: a hash of the keys followed by a hash of the whole connection.
      */
     private static final int HASH_LENGTH = 8 + 16;
 
@@ -24,6 +25,9 @@ public final class IkeSas {
         return associations.stream().filter(a -> a.connection().equals(connection)).toList();
     }
 
+/**
+     * Returns whether the IKE SA is established and has at least one CHILD_SA.
+     */
     public static boolean carries(IkeSa association) {
         return association.state() == IkeSa.State.ESTABLISHED && !association.children().isEmpty();
     }
@@ -36,7 +40,9 @@ public final class IkeSas {
         return association.children().stream().mapToLong(IkeSa.Child::packetsIn).sum();
     }
 
-    /** The peer that a connection's name starts with; null when the connection is not ours. */
+    /**
+     * Returns the peer name at the start of a connection name, or null if Selvedge does not manage the connection.
+     */
     public static @Nullable String peerOf(String connection) {
         int dash = connection.length() - HASH_LENGTH - 1;
         if (dash < 1 || connection.charAt(dash) != '-') {
@@ -51,8 +57,7 @@ public final class IkeSas {
     }
 
     /**
-     * Whether an association carries what a connection would, by the same keys, and to where it
-     * would go: then another one wins nothing.
+     * Returns whether an IKE SA already matches the planned connection in keys, traffic selectors and endpoints, so that a new SA is unnecessary.
      */
     static boolean isAsPlanned(IkeSa association, Connection connection) {
         return carries(association)
@@ -71,7 +76,9 @@ public final class IkeSas {
                         || connection.localAddress().equals(association.localAddress()));
     }
 
-    /** Whether it has the second child that a connection wants, or none where that wants none. */
+    /**
+     * Returns whether the IKE SA has the transit CHILD_SA that the connection specifies, or has none if the connection specifies none.
+     */
     public static boolean hasTransit(IkeSa association, Connection connection) {
         var wanted = connection.transit();
         return wanted == null
@@ -81,28 +88,33 @@ public final class IkeSas {
     }
 
     /**
-     * Whether what is wanted goes by it: all, or one family of two where the peer has no other. One
-     * whose peer's plan is another carries what both plans have in common.
+     * Returns whether the IKE SA's traffic selectors are acceptable for the connection: they cover all planned traffic, or one IP family if the peer lacks the other. If the peer has a different plan, the SA covers only the traffic common to both plans.
      */
     public static boolean isAccepted(IkeSa association, Connection connection) {
         return association.children().stream()
                 .allMatch(child -> connection.accepts(child.local(), child.remote()));
     }
 
-    /** Whether all that is wanted goes by it, of either family. */
+    /**
+     * Returns whether the IKE SA covers all traffic that is planned for the connection, in every IP family.
+     */
     public static boolean isWhole(IkeSa association, Connection connection) {
         return association.children().stream()
                 .anyMatch(child -> connection.isFor(child.local(), child.remote()));
     }
 
-    /** Whether packets from an address to a prefix go by any of them. */
+    /**
+     * Returns whether any of the IKE SAs covers packets from {@code source} to the prefix {@code to}.
+     */
     public static boolean take(List<IkeSa> associations, IpAddress source, Cidr to) {
         return associations.stream()
                 .flatMap(each -> each.children().stream())
                 .anyMatch(child -> child.takes(source, to));
     }
 
-    /** Whether two connections with one peer authenticate both ends by the same keys. */
+    /**
+     * Returns whether two connections to the same peer authenticate both ends with the same keys.
+     */
     public static boolean haveSameKeys(String connection, String other) {
         return keysOf(connection).equals(keysOf(other));
     }

@@ -10,15 +10,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What a node does outside of its tunnels, so that they come to stand.
- *
- * @param punches where to send one datagram now, from the port of the direct tunnels
- * @param reflectors whom to ask now from where such a datagram seems to come
- * @param askers by the address of each who may ask that here, the own one that it asks at
- * @param doors by each door on loopback, the TCP port to which its datagrams go
- * @param uplinks the own addresses from which connectors are to be reached; none where the host's
- *     routes decide
- * @param tcpPort where others' datagrams come in by TCP; 0 for nowhere
+ * The NAT traversal and TCP fallback work that a node must do outside its tunnels so that the tunnels can be established.
+ * @param punches the endpoints to which one hole punching datagram must be sent now, from the port of the direct tunnels
+ * @param stunServers the STUN servers to query now for the mapping of that port
+ * @param stunClients the source address of each peer that may send STUN requests to this node, mapped to the local address that serves it
+ * @param tcpForwards each loopback UDP endpoint, mapped to the connector's TCP endpoint to which its datagrams are forwarded
+ * @param uplinks the local addresses from which to reach connectors; empty if the host's routes decide
+ * @param tcpPort the port on which to accept TCP-encapsulated tunnels; 0 for none
  */
 public record NatTraversalActions(
         SortedSet<IkeProbe> punches,

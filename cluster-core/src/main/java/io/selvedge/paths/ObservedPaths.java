@@ -15,7 +15,9 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** What a node sees of its paths. Immutable. */
+/**
+ * An immutable snapshot of a node's IKE SAs and installed path routes.
+ */
 public final class ObservedPaths {
     private final List<IkeSa> relay;
     private final List<IkeSa> direct;
@@ -24,11 +26,10 @@ public final class ObservedPaths {
     private final Map<String, List<IkeSa>> directByPeer;
 
     /**
-     * Of one moment.
-     *
-     * @param relay the associations with connectors
-     * @param direct the associations with members of a Community, and of the backbone
-     * @param routes keys of the path routes that stand
+     * Creates a snapshot from state that was read at one point in time.
+     * @param relay the IKE SAs with connectors
+     * @param direct the IKE SAs with Community members and backbone peers
+     * @param routes the keys of the installed path routes
      */
     public ObservedPaths(List<IkeSa> relay, List<IkeSa> direct, SortedSet<String> routes) {
         this.relay = List.copyOf(relay);
@@ -54,9 +55,7 @@ public final class ObservedPaths {
     }
 
     /**
-     * The same, where an association that carries just what a plan wants has the name that it would
-     * have by the plan. Its daemon named it when the peer came, by the first connection that
-     * fitted, which may have been one of an earlier plan.
+     * Returns a copy in which each IKE SA that matches a planned connection has that connection's name. The daemon names an incoming SA after the first matching connection, which may belong to an earlier plan. The copy also has transit CHILD_SAs separated from the others.
      */
     public ObservedPaths adoptedBy(Plan plan) {
         return new ObservedPaths(
@@ -83,7 +82,9 @@ public final class ObservedPaths {
                 .toList();
     }
 
-    /** Those of one daemon. */
+    /**
+     * Returns the IKE SAs of one daemon.
+     */
     public List<IkeSa> of(Daemon daemon) {
         return switch (daemon) {
             case RELAY -> relay;
@@ -91,13 +92,17 @@ public final class ObservedPaths {
         };
     }
 
-    /** Those with one peer, planned now or before. */
+    /**
+     * Returns the IKE SAs with one peer, from the current plan or an earlier plan.
+     */
     public List<IkeSa> with(PeerPlan peer) {
         var byPeer = peer.daemon() == Daemon.RELAY ? relayByPeer : directByPeer;
         return Collections.unmodifiableList(byPeer.getOrDefault(peer.name(), List.of()));
     }
 
-    /** The children of the relay's associations, by the fabric address of their peer. */
+    /**
+     * Returns the CHILD_SAs of the relay daemon, grouped by the peer's fabric address.
+     */
     public Map<IpAddress, List<IkeSa.Child>> relayChildren(Plan plan) {
         var children = new HashMap<IpAddress, List<IkeSa.Child>>();
         for (var peer : plan.peers().values()) {

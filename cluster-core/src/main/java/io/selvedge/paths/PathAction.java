@@ -6,21 +6,32 @@ import io.selvedge.plan.IpsecResource.Connection;
 import io.selvedge.plan.PeerPlan.Daemon;
 import java.util.Objects;
 
-/** What the path logic wants done to an IKE daemon, and why. */
+/**
+ * An operation on an IKE daemon that {@link PathLogic} requests, together with its cause.
+ */
 public sealed interface PathAction {
-    /** Which tunnels' daemon it is for. */
+    /**
+     * Returns the IKE daemon that must perform the action.
+     */
     Daemon daemon();
 
-    /** The name of the connection that it is about. */
+    /**
+     * Returns the name of the affected connection.
+     */
     String connectionName();
 
     String cause();
 
-    /** The name of the peer that it is about. */
+    /**
+     * Returns the name of the affected peer.
+     */
     default String peer() {
         return Objects.requireNonNullElse(IkeSas.peerOf(connectionName()), connectionName());
     }
 
+/**
+     * Initiates an IKE SA for the connection.
+     */
     record Initiate(Daemon daemon, Connection connection, String cause) implements PathAction {
         @Override
         public String connectionName() {
@@ -28,7 +39,9 @@ public sealed interface PathAction {
         }
     }
 
-    /** Add the second child to the association that stands. */
+    /**
+     * Adds the transit CHILD_SA to the connection's established IKE SA.
+     */
     record Widen(Daemon daemon, Connection connection, String cause) implements PathAction {
         @Override
         public String connectionName() {
@@ -36,11 +49,15 @@ public sealed interface PathAction {
         }
     }
 
-    /** Give a child new keys, which makes it the newest: of equal ones, that takes the packets. */
+    /**
+     * Rekeys a CHILD_SA so that it becomes the newest. Among CHILD_SAs with equal traffic selectors, the newest is used for outgoing packets.
+     */
     record Prefer(Daemon daemon, long child, String connectionName, String cause)
             implements PathAction {}
 
-    /** End an association at once, without waiting for the peer. */
+    /**
+     * Deletes an IKE SA immediately, without waiting for the peer's response.
+     */
     record Terminate(Daemon daemon, long association, String connectionName, String cause)
             implements PathAction {}
 }

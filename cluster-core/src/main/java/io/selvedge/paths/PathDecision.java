@@ -15,21 +15,19 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What to do about the paths now: first make the routes so, then act.
- *
- * @param routes all path routes that should stand, by key
- * @param left why each path that carried does so no more, by peer
- * @param knocks where to ask whether a daemon is there
- * @param silent the fabric addresses of peers whose tunnels answer nothing
- * @param asked the fabric addresses of peers whose direct tunnels are probed while all is well
- * @param unanswered those from which, since the last look, nothing came back for what was sent
- * @param doubtful whether initiations fail again and again, so that what the machine holds is worth
- *     a look
- * @param watched the fabric addresses of connectors that are compared with each other
- * @param said what the node has to say of itself, where it knows
- * @param blocked the connectors to reach by TCP
- * @param pastWorkers those to reach at their main IKE daemon
- * @param settled whether nothing waits for time to pass
+ * The result of one {@link PathLogic} step. The caller applies the routes first and then performs the actions.
+ * @param routes all path routes that should be installed, by key
+ * @param abandoned the reason why each direct path was abandoned in this step, by peer name
+ * @param ikeProbeTargets the endpoints to which IKE probes should be sent
+ * @param unresponsive the fabric addresses of peers whose tunnels are unresponsive
+ * @param probedPeers the fabric addresses of peers whose direct tunnels are probed continuously
+ * @param unanswered the fabric addresses of peers that have stopped sending packets back since the last step
+ * @param driftSuspected whether initiations fail repeatedly, so that the host's configuration should be rechecked
+ * @param monitoredConnectors the fabric addresses of the connectors that are probed and compared with each other
+ * @param localRecords the record payloads that this node should publish about itself, as far as they are known
+ * @param udpBlocked the connectors that must be reached over TCP
+ * @param workerBypassed the connectors that must be reached at their main IKE daemon instead of a worker
+ * @param settled whether no decision is waiting for a timer
  */
 public record PathDecision(
         SortedMap<String, Planned<IpResource>> routes,

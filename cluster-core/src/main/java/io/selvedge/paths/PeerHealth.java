@@ -5,46 +5,61 @@ package io.selvedge.paths;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether packets of pods pass to a peer and back.
- *
- * @param provenAt when that was last shown, in milliseconds of a clock that never jumps; {@link
- *     HealthProbeHistory.Proof#NEVER} if never
- * @param fault why they do not; null while they do, or while nothing is known
+ * The health of pod traffic to a peer and back.
+ * @param lastReplyAt the time of the last probe reply, in milliseconds on a monotonic clock, or {@link HealthProbeHistory.Proof#NEVER} if there has been none
+ * @param fault the reason why traffic is impaired; null if there is no problem or the reason is not known
  */
 public record PeerHealth(String peer, Health health, long provenAt, @Nullable Fault fault) {
 
     /**
-     * The first thing on the way that stops packets.
-     *
-     * @param words which one it is, and what to do about it
+     * The first problem on the path that stops packets to a peer.
+     * @param message a description of the problem and how to fix it
      */
     public record Fault(Step step, String words) {
-        /** That there is no tunnel, until it is found out why. */
+        /**
+         * The fault reported for a missing tunnel until the diagnosis has found the cause.
+         */
         public static final Fault SOUGHT =
-                new Fault(Step.TUNNEL, "no tunnel stands; the reason is being looked for");
+                new Fault(Step.TUNNEL, "no tunnel is established; diagnosing the cause");
     }
 
-    /** The steps of a packet's way, in its order. */
+    /**
+     * The stages at which packets to a peer can be stopped, in the order in which a packet passes them.
+     */
     public enum Step {
-        /** A part of this node that fails. */
+        /**
+         * A component of this node has failed.
+         */
         NODE,
 
-        /** The kernel of this machine forwards no such packet, or to nowhere. */
+        /**
+         * The local kernel does not forward the packets, or routes them to the wrong place.
+         */
         ROUTE,
 
-        /** A chain of a firewall on this machine. */
+        /**
+         * A firewall chain on this host drops the packets.
+         */
         FIREWALL,
 
-        /** There is no tunnel. */
+        /**
+         * No tunnel to the peer is established.
+         */
         TUNNEL,
 
-        /** It leaves by the tunnel, and nothing comes back: the underlay, or the peer's machine. */
+        /**
+         * Packets leave through the tunnel but no reply arrives, so the problem is in the underlay network or on the peer's host.
+         */
         BEYOND,
 
-        /** Small packets pass and full ones do not. */
+        /**
+         * Small packets pass, but full-size packets are lost.
+         */
         MTU,
 
-        /** None: they take the relay, where a direct path is planned. */
+        /**
+         * Packets are not lost, but they use the relay although a direct path is planned.
+         */
         DETOUR
     }
 }

@@ -6,9 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How packets go to a peer now.
- *
- * @param ikeIds the ids of the associations with the peer itself, also while the relay carries
+ * The path that packets to a peer currently take.
+ * @param ikeIds the ids of the IKE SAs with the peer itself, even while traffic uses the relay
  */
 public record PeerPath(
         String peer,
@@ -24,11 +23,10 @@ public record PeerPath(
     }
 
     /**
-     * What else there is to a path.
-     *
-     * @param relay the name of who relays; null while nobody does
-     * @param standby of a connector: whether another takes what is to be relayed
-     * @param tcp whether the tunnel goes by TCP
+     * Additional details about the path to a peer.
+     * @param relay the name of the relaying node, or null if the path is not relayed
+     * @param standby for a connector, whether another connector currently handles the relayed traffic
+     * @param tcp whether the tunnel uses TCP encapsulation
      */
     public record Course(@Nullable String relay, boolean standby, boolean tcp) {
         public static final Course PLAIN = new Course(null, false, false);
@@ -42,14 +40,18 @@ public record PeerPath(
         return state == other.state && way == other.way;
     }
 
-    /** Whether packets arrive. */
+    /**
+     * The connection state of the path to a peer.
+     */
     public enum State {
         UP,
         CONNECTING,
         DOWN
     }
 
-    /** Over which way. */
+    /**
+     * The kind of path that packets to a peer take.
+     */
     public enum Way {
         DIRECT,
         LAN,

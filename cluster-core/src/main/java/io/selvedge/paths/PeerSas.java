@@ -13,11 +13,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The associations with one peer, in one daemon, that carry. Of several that fit a packet the
- * newest takes it, so a successor is used by whichever end holds it, also before the other does.
- *
- * @param own those that carry what is planned
- * @param former those by another plan: one of before, or the peer's, which may be behind or ahead
+ * The usable IKE SAs with one peer in one IKE daemon. If several SAs match a packet, the newest is used, so each end sends through a replacement SA as soon as it is installed locally, possibly before the other end has installed it.
+ * @param planned the SAs that match the current plan
+ * @param unplanned the SAs from another plan: an earlier local plan, or the peer's plan, which may be older or newer
  */
 public record PeerSas(List<IkeSa> own, List<IkeSa> former) {
     private static final long NONE = 0;
@@ -50,7 +48,7 @@ public record PeerSas(List<IkeSa> own, List<IkeSa> former) {
     }
 
     /**
-     * The number of the newest child that is for more than the two ends; zero when there is none.
+     * Returns the id of the newest CHILD_SA that covers more than the two ends of the tunnel, or 0 if there is none.
      */
     public long widest(@Nullable IpAddress address) {
         return all().flatMap(each -> each.wide(address).stream())
@@ -60,9 +58,7 @@ public record PeerSas(List<IkeSa> own, List<IkeSa> former) {
     }
 
     /**
-     * Routes as they lead into the daemon that is to carry, which on a connector may be a worker:
-     * that of the newest association that takes what is relayed. While none does, what is for the
-     * peer's pods goes to the main daemon, which alone can pass it on to another connector.
+     * Points the routes at the device of the IKE daemon that should handle them, which on a connector may be a worker. That daemon is the owner of the newest SA for relayed traffic. Without such an SA, traffic for the peer's pods goes to the main daemon, because only the main daemon can forward it to another connector.
      */
     public List<PathRoute> into(List<PathRoute> routes, IpAddress peer, @Nullable IpAddress self) {
         var wide = all().filter(each -> !each.wide(self).isEmpty()).reduce(IkeSa::newer);
@@ -80,35 +76,44 @@ public record PeerSas(List<IkeSa> own, List<IkeSa> former) {
                         .toList();
     }
 
-    /** Those of the connection that is planned, else those that stand in for it. */
+    /**
+     * Returns the SAs of the planned connection, or the unplanned SAs if the planned connection has none.
+     */
     public List<IkeSa> newest() {
         return own.isEmpty() ? former : own;
     }
 
-    /** Whether nothing else takes packets by a route than tunnels by another plan. */
+    /**
+     * Returns whether no planned SA exists and an SA from another plan covers the route.
+     */
     public boolean takeInPart(PathRoute route) {
         return own.isEmpty() && IkeSas.take(former, route.source(), route.to());
     }
 
-    /** The id of the association that takes packets; zero when there is none. */
+    /**
+     * Returns the id of the IKE SA that outgoing packets use, or 0 if there is none.
+     */
     public long taking() {
         return all().max(Comparator.comparingLong(IkeSa::newestChild)).map(IkeSa::id).orElse(NONE);
     }
 
     /**
-     * Whether the planned connection takes packets here, and the peer is known to send through it:
-     * what came in came by it, or there is nothing else that it could have come by.
+     * Returns whether both ends use the planned connection: it handles outgoing packets here, and it has either received packets or is the only connection to the peer.
      */
     public boolean succeed() {
         return own.stream().anyMatch(each -> each.id() == taking()) && (former.isEmpty() || hear());
     }
 
-    /** How many packets all of them have seen, by one of their counters. */
+    /**
+     * Returns the sum of one packet counter over the CHILD_SAs of all these IKE SAs.
+     */
     public long packets(ToLongFunction<IkeSa.Child> counter) {
         return all().flatMap(each -> each.children().stream()).mapToLong(counter).sum();
     }
 
-    /** Whether packets came in through the planned connection, so that the peer holds it too. */
+    /**
+     * Returns whether packets have arrived through the planned connection, which shows that the peer has installed it too.
+     */
     boolean hear() {
         return own.stream().anyMatch(each -> IkeSas.packetsIn(each) > 0);
     }

@@ -15,10 +15,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the paths of a node mean for its records.
- *
- * @param peers those that packets reach now
- * @param sightings as a connector: from where peers come
+ * The facts about a node's paths that affect its records: the peers that it reaches and the endpoints from which they connect.
+ * @param peers the peers that are currently reachable
+ * @param observedEndpoints on a connector, the source address and port from which each peer connects
  */
 public record Reachability(
         SortedSet<Subject> peers, SortedMap<Subject, ObservedEndpoint> sightings) {
@@ -43,7 +42,9 @@ public record Reachability(
         return new Reachability(peers, sightings);
     }
 
-    /** Only a connector sees where others come from: to it they come from anywhere. */
+    /**
+     * Returns the endpoint from which a peer connects, or null if it is not known. Only a connector observes endpoints, because it accepts tunnels from any address.
+     */
     private static @Nullable ObservedEndpoint sighting(PeerPlan peer, List<IkeSa> associations) {
         var connection = peer.connection();
         if (peer.kind() != PeerPlan.Kind.CONNECTOR
@@ -55,7 +56,7 @@ public record Reachability(
                 .filter(each -> each.connection().equals(connection.name()))
                 .filter(each -> each.state() == IkeSa.State.ESTABLISHED)
                 .filter(each ->
-                        each.remoteAddress().isOfUseToOthers()) // By TCP they come from loopback.
+                        each.remoteAddress().isOfUseToOthers()) // TCP tunnels arrive from loopback.
                 .reduce(IkeSa::newer)
                 .map(each -> new ObservedEndpoint(each.remoteAddress(), each.remotePort()))
                 .orElse(null);

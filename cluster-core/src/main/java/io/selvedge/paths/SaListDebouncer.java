@@ -7,15 +7,15 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * What an IKE daemon says of its associations, one listing after the other. While a child is
- * rekeyed, one listing may show neither it nor its successor: so a child is gone when two have
- * missed it. Owned by one thread.
+ * Smooths successive IKE SA listings from an IKE daemon. During a rekey, one listing may show neither the old nor the new CHILD_SA, so a CHILD_SA is considered deleted only when two consecutive listings omit it. Not thread-safe.
  */
 public final class SaListDebouncer {
     private List<IkeSa> listed = List.of();
     private List<IkeSa> believed = List.of();
 
-    /** Takes the next; false when a child is in doubt, and another is to come soon. */
+    /**
+     * Processes the next listing. Returns false if a CHILD_SA has just disappeared, in which case the caller should list the SAs again soon.
+     */
     public boolean take(List<IkeSa> next) {
         var before =
                 listed.stream()
@@ -31,13 +31,15 @@ public final class SaListDebouncer {
         return believed.equals(listed);
     }
 
-    /** As of the last; nothing before the first. */
+    /**
+     * Returns the debounced IKE SAs as of the last listing, or an empty list before the first listing.
+     */
     public List<IkeSa> believed() {
         return believed;
     }
 
     private static boolean hasLostChild(IkeSa earlier, IkeSa later) {
-        // A daemon that started anew gives the same numbers to others.
+        // A restarted daemon reuses ids for other connections.
         return later.connection().equals(earlier.connection())
                 && later.state() == IkeSa.State.ESTABLISHED
                 && earlier.children().stream()

@@ -5,6 +5,6 @@ package io.selvedge.paths;
 import io.selvedge.model.IpAddress;
 
 /**
- * From where a public node saw a datagram come that left the port of the direct tunnels (RFC 8489).
+ * The result of a STUN binding request (RFC 8489): the external address and port that a public node observed for the port of the direct tunnels.
  */
 public record StunResult(IpAddress reflector, IpAddress address, int port) {}

@@ -35,15 +35,17 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * The project's own X.509 authority, one per cluster. Its certificates carry the nodes' IKE keys
- * into TLS. They name no end of validity (RFC 5280, 4.1.2.5) unless one is asked for: trust ends by
- * revocation, and a date must cut off nobody.
+ * Selvedge's X.509 certificate authority (CA), one per cluster. It certifies the nodes' IKE keys for use in TLS. By default its certificates do not expire (RFC 5280, section 4.1.2.5): trust is withdrawn by revocation, and an expiry date must not disconnect a node.
  */
 public record CertificateAuthority(PrivateKey privateKey, X509Certificate certificate) {
-    /** Before the time of issuing: the clock of an edge may be behind. */
+    /**
+     * Certificates are backdated by this duration, because the clock of an edge may be slow.
+     */
     private static final Duration BACKDATED = Duration.ofDays(1);
 
-    /** A self-signed authority with a new P-256 key. */
+    /**
+     * Creates a self-signed CA with a new P-256 key.
+     */
     public static CertificateAuthority create(String cluster, Instant now, SecureRandom random) {
         var keys = IkeKeys.generate(random);
         var name = name("Selvedge CA", cluster);
@@ -70,17 +72,20 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
     }
 
     /**
-     * A certificate for TLS, as server and as client, of the node with this name, fabric address
-     * and key; peers check the address that they dial against it.
+     * Issues a non-expiring TLS server and client certificate for a node's name, fabric address and key. Peers verify the address that they connect to against the certificate.
      */
     public X509Certificate issue(Holder holder, IkeKey key, Instant now, SecureRandom random) {
         return issue(holder, key, new Validity(now, Certificates.NEVER), random);
     }
 
-    /** From when a certificate is issued until it ends. */
+    /**
+     * The issue time and expiry time of a certificate.
+     */
     public record Validity(Instant now, Instant until) {}
 
-    /** The same, with an end. */
+    /**
+     * Issues a TLS server and client certificate for a node that expires at the given time.
+     */
     public X509Certificate issue(
             Holder holder, IkeKey key, Validity validity, SecureRandom random) {
         var publicKey = IkeKeys.publicKey(key);
@@ -115,7 +120,9 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
         }
     }
 
-    /** Signs what is no certificate; {@link Certificates#vouches} checks it. */
+    /**
+     * Signs arbitrary data with the CA key. {@link Certificates#verifyData} checks the signature.
+     */
     public Bytes vouch(Bytes said) {
         try {
             var signature = Signature.getInstance(certificate.getSigAlgName());
@@ -127,7 +134,9 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
         }
     }
 
-    /** The private key, as {@link #fromPem} reads it. */
+    /**
+     * Returns the CA's private key in the PEM format that {@link #fromPem} reads.
+     */
     public String keyPem() {
         return Pkcs8.toPem(privateKey);
     }
@@ -136,13 +145,18 @@ public record CertificateAuthority(PrivateKey privateKey, X509Certificate certif
         return Certificates.toPem(certificate);
     }
 
-    /** An authority that was written down; an {@link IllegalArgumentException} when it is none. */
+    /**
+     * Loads a CA from its PEM-encoded private key and certificate.
+     * @throws IllegalArgumentException if the key or certificate is invalid
+     */
     public static CertificateAuthority fromPem(String key, String certificate) {
         return new CertificateAuthority(
                 IkeKeys.fromPem(key).privateKey(), Certificates.fromPem(certificate));
     }
 
-    /** Whom a certificate names. */
+    /**
+     * The node identity that a certificate is issued to.
+     */
     public record Holder(String cluster, String name, IpAddress fabricAddress) {}
 
     @Override

@@ -23,15 +23,16 @@ import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 
 /**
- * What a node asks for a certificate with (PKCS#10, RFC 2986): who it is, its public key, and a
- * signature that proves that it has the private one, which stays where it is.
+ * A node's certificate signing request (PKCS#10, RFC 2986). It contains the node's identity and public key, and is signed to prove possession of the private key, which never leaves the node.
  */
 public record CertificateRequest(String cluster, String name, IkeKey key) {
     private static final String SIGNATURE = "SHA256withECDSA";
     private static final AlgorithmIdentifier ALGORITHM =
             new AlgorithmIdentifier(X9ObjectIdentifiers.ecdsa_with_SHA256);
 
-    /** The request of the node that has these keys, in DER. */
+    /**
+     * Creates a DER-encoded certificate signing request, signed with the node's keys.
+     */
     public static Bytes make(String cluster, String name, IkeKeys keys) {
         var subject =
                 new X500NameBuilder(BCStyle.INSTANCE)
@@ -52,12 +53,15 @@ public record CertificateRequest(String cluster, String name, IkeKey key) {
         }
     }
 
-    /** Reads one; an {@link IllegalArgumentException} when it is none, or its key is not proven. */
+    /**
+     * Parses and verifies a DER-encoded certificate signing request.
+     * @throws IllegalArgumentException if the request is malformed or its signature is invalid
+     */
     public static CertificateRequest read(Bytes der) {
         try {
             var request = CertificationRequest.getInstance(der.toArray());
             if (!Bytes.of(request.getEncoded(ASN1Encoding.DER)).equals(der)) {
-                throw new IllegalArgumentException("it is not written as DER has it");
+                throw new IllegalArgumentException("the encoding is not valid DER");
             }
             var info = request.getCertificationRequestInfo();
             var key =
@@ -68,22 +72,22 @@ public record CertificateRequest(String cluster, String name, IkeKey key) {
                 return new CertificateRequest(
                         said(subject, BCStyle.O), said(subject, BCStyle.CN), key);
             }
-            throw new IllegalArgumentException("its signature is not by its key");
+            throw new IllegalArgumentException("the signature does not match the public key");
         } catch (GeneralSecurityException | IOException | RuntimeException refused) {
-            // The library throws whatever it likes at bytes that are no such request.
+            // Bouncy Castle throws a variety of runtime exceptions for malformed input.
             throw new IllegalArgumentException(
-                    "not a request for a certificate: " + refused.getMessage(), refused);
+                    "invalid certificate signing request: " + refused.getMessage(), refused);
         }
     }
 
     private static boolean isProven(IkeKey key, byte[] said, CertificationRequest request)
             throws GeneralSecurityException {
         if (!request.getSignatureAlgorithm().equals(ALGORITHM)) {
-            throw new IllegalArgumentException("it is not signed with " + SIGNATURE);
+            throw new IllegalArgumentException("the signature algorithm must be " + SIGNATURE);
         }
         if (!(IkeKeys.publicKey(key) instanceof ECPublicKey ec)
                 || ec.getParams().getOrder().bitLength() != 256) {
-            throw new IllegalArgumentException("its key is not of P-256");
+            throw new IllegalArgumentException("the key must be a P-256 key");
         }
         var signature = Signature.getInstance(SIGNATURE);
         signature.initVerify(ec);

@@ -12,14 +12,21 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 
-/** X.509 certificates as bytes and as text. */
+/**
+ * Converts X.509 certificates to and from DER and PEM, and verifies signatures of a CA.
+ */
 public final class Certificates {
-    /** When those of a fabric end. */
+    /**
+     * The expiry date of a certificate that never expires (RFC 5280, section 4.1.2.5).
+     */
     public static final Instant NEVER = Instant.parse("9999-12-31T23:59:59Z");
 
     private Certificates() {}
 
-    /** Reads DER; an {@link IllegalArgumentException} when it is no certificate. */
+    /**
+     * Parses a DER-encoded certificate.
+     * @throws IllegalArgumentException if the bytes are not an X.509 certificate
+     */
     public static X509Certificate of(Bytes der) {
         try {
             var in = new ByteArrayInputStream(der.toArray());
@@ -46,7 +53,9 @@ public final class Certificates {
         return Pem.CERTIFICATE.of(der(certificate).toArray());
     }
 
-    /** Whether a CA signed it. */
+    /**
+     * Returns whether the certificate was signed by the given CA.
+     */
     public static boolean isOf(X509Certificate certificate, X509Certificate issuer) {
         try {
             certificate.verify(issuer.getPublicKey());
@@ -56,7 +65,9 @@ public final class Certificates {
         }
     }
 
-    /** Whether a CA {@linkplain CertificateAuthority#vouch signed} these bytes. */
+    /**
+     * Returns whether the given CA signed the data with {@link CertificateAuthority#signData}.
+     */
     public static boolean vouches(X509Certificate issuer, Bytes said, Bytes signed) {
         try {
             var signature = Signature.getInstance(issuer.getSigAlgName());

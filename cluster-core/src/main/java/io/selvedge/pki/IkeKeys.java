@@ -17,7 +17,9 @@ import java.security.spec.ECPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import org.bouncycastle.crypto.ec.CustomNamedCurves;
 
-/** The P-256 key pair that a node proves in IKE (as a raw public key) and in TLS. */
+/**
+ * The P-256 key pair with which a node authenticates in IKE (as a raw public key) and in TLS.
+ */
 public record IkeKeys(PrivateKey privateKey, IkeKey ikeKey) {
     private static final String CURVE = "secp256r1";
 
@@ -28,7 +30,7 @@ public record IkeKeys(PrivateKey privateKey, IkeKey ikeKey) {
             var pair = generator.generateKeyPair();
             return new IkeKeys(pair.getPrivate(), ikeKey(pair.getPublic()));
         } catch (GeneralSecurityException missing) {
-            throw new IllegalStateException("this JDK has no P-256", missing);
+            throw new IllegalStateException("this JDK does not support P-256 keys", missing);
         }
     }
 
@@ -36,7 +38,7 @@ public record IkeKeys(PrivateKey privateKey, IkeKey ikeKey) {
         var key = Pkcs8.fromPem(pem, "EC");
         if (!(key instanceof ECPrivateKey ec) || ec.getParams().getOrder().bitLength() != 256) {
             throw new IllegalArgumentException(
-                    "not a P-256 key; make one with genpkey -algorithm EC");
+                    "not a P-256 key; create one with 'openssl genpkey -algorithm" + " EC -pkeyopt ec_paramgen_curve:P-256'");
         }
         var g = CustomNamedCurves.getByName(CURVE).getG();
         var w = g.multiply(ec.getS()).normalize();
@@ -76,7 +78,9 @@ public record IkeKeys(PrivateKey privateKey, IkeKey ikeKey) {
         return "IkeKeys[" + ikeKey + "]";
     }
 
-    /** The private half alone, which takes no arithmetic on the curve. */
+    /**
+     * Parses only the private key from PEM text. Cheaper than {@link #fromPem}, which also derives the public key.
+     */
     public static PrivateKey privateOf(String pem) {
         return Pkcs8.fromPem(pem, "EC");
     }

@@ -5,7 +5,9 @@ package io.selvedge.pki;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** What a PEM text holds (RFC 7468), by its label. */
+/**
+ * Encodes and decodes PEM blocks (RFC 7468). Each constant represents one PEM label.
+ */
 enum Pem {
     PRIVATE_KEY("PRIVATE KEY", "convert it with openssl pkcs8"),
     CERTIFICATE("CERTIFICATE", "convert it with openssl x509");
@@ -27,12 +29,15 @@ enum Pem {
         return begin + "\n" + LINES.encodeToString(der) + "\n" + end + "\n";
     }
 
-    /** The first of its label in a text; an {@link IllegalArgumentException} when there is none. */
+    /**
+     * Decodes the first block with this label in the text.
+     * @throws IllegalArgumentException if there is no such block
+     */
     byte[] read(String text) {
         int from = text.indexOf(begin);
         int to = text.indexOf(end, from + begin.length());
         if (from < 0 || to < 0) {
-            throw new IllegalArgumentException("no '%s' line; %s".formatted(begin, fix));
+            throw new IllegalArgumentException("missing '%s' line; %s".formatted(begin, fix));
         }
         return Base64.getMimeDecoder().decode(text.substring(from + begin.length(), to));
     }

@@ -7,7 +7,9 @@ import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 
-/** A private key as PEM text, in the unencrypted PKCS#8 form that charon reads too. */
+/**
+ * Converts private keys to and from unencrypted PKCS#8 PEM text, a format that strongSwan's charon daemon also reads.
+ */
 final class Pkcs8 {
     private Pkcs8() {}
 
@@ -15,7 +17,9 @@ final class Pkcs8 {
         return Pem.PRIVATE_KEY.of(key.getEncoded());
     }
 
-    /** The key in the text; it must be of the given algorithm. */
+    /**
+     * Parses a PEM-encoded private key, which must use the given algorithm.
+     */
     static PrivateKey fromPem(String pem, String algorithm) {
         try {
             var der = new PKCS8EncodedKeySpec(Pem.PRIVATE_KEY.read(pem));

@@ -12,7 +12,9 @@ import java.security.SecureRandom;
 import java.security.interfaces.EdECPrivateKey;
 import java.util.Arrays;
 
-/** The Ed25519 key pair (RFC 8032) with which a node, or the authority, signs its records. */
+/**
+ * The Ed25519 key pair (RFC 8032) with which a node or the authority signs its records.
+ */
 public record RecordKeys(PrivateKey privateKey, RecordKey recordKey) {
     private static final String ALGORITHM = "Ed25519";
     private static final int KEY_BYTES = 32;
@@ -24,7 +26,7 @@ public record RecordKeys(PrivateKey privateKey, RecordKey recordKey) {
             var pair = generator.generateKeyPair();
             return new RecordKeys(pair.getPrivate(), recordKey(pair.getPublic()));
         } catch (GeneralSecurityException missing) {
-            throw new IllegalStateException("this JDK has no Ed25519", missing);
+            throw new IllegalStateException("this JDK does not support Ed25519 keys", missing);
         }
     }
 
@@ -35,14 +37,13 @@ public record RecordKeys(PrivateKey privateKey, RecordKey recordKey) {
         }
         var again = generate(new Given(edwards.getBytes().orElseThrow()));
         if (!key.equals(again.privateKey())) {
-            throw new IllegalStateException("this JDK makes Ed25519 keys of more than their seed");
+            throw new IllegalStateException("this JDK does not derive Ed25519 keys from the seed alone");
         }
         return again;
     }
 
     /**
-     * Random numbers that are known: a private key is 32 random bytes (RFC 8032, 5.1.5), and the
-     * JDK tells the public key only of pairs that it makes.
+     * A random source that returns a fixed seed, used to recover the public key of an existing private key. An Ed25519 private key is 32 random bytes (RFC 8032, section 5.1.5), and the JDK exposes the public key only for pairs that it generates.
      */
     private static final class Given extends SecureRandom {
         private static final long serialVersionUID = 1;
@@ -64,7 +65,9 @@ public record RecordKeys(PrivateKey privateKey, RecordKey recordKey) {
         return Pkcs8.toPem(privateKey);
     }
 
-    /** The last 32 bytes of the SubjectPublicKeyInfo are the encoded point (RFC 8410). */
+    /**
+     * Extracts the record key from an Ed25519 public key: the last 32 bytes of its SubjectPublicKeyInfo (RFC 8410).
+     */
     public static RecordKey recordKey(PublicKey key) {
         byte[] spki = key.getEncoded();
         return new RecordKey(

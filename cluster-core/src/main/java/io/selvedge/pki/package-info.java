@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Keys and certificates as values: record keys, IKE keys, the project's certificate authority, and
- * the stores that TLS reads. Knows no clock and no files: time and randomness are arguments. {@link
- * io.selvedge.pki.CertificateAuthority} issues what the other types hold.
+ * Keys and certificates as immutable values: record keys, IKE keys, the certificate authority, and TLS key stores. The package does not access clocks or files; time and randomness are passed as arguments. {@link io.selvedge.pki.CertificateAuthority} issues the certificates.
  */
 @NullMarked
 package io.selvedge.pki;

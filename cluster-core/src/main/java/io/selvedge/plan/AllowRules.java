@@ -19,10 +19,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts into a filter the pairs of prefixes that may talk because of what their nodes are: every
- * node with the cloud, and the members of a Community with each other. The first rule gives the
- * reason. A connector relays, so it lets pass every pair that its two ends may have; an edge that
- * relays, those of its Communities; another node only its own.
+ * Adds the allowed pairs of pod CIDRs to a node's packet filter. Two rules allow a pair: every node may exchange traffic with the nodes in the cloud, and the members of a Community may exchange traffic with each other. If both rules apply, the first is recorded as the reason.
+ * <p>A connector relays traffic, so it allows the pairs of all nodes. A relay edge allows the pairs within its Communities, and any other node allows only pairs that include itself.
  */
 final class AllowRules {
     private final Subject self;
@@ -34,7 +32,8 @@ final class AllowRules {
     private final Map<Subject, @Nullable Party> parties = new HashMap<>();
 
     /**
-     * @param touched the nodes whose pairs are decided; those of two others are left as they are
+     * Prepares an update of the filter.
+     * @param touched the nodes whose pairs are recomputed; pairs between two other nodes are left unchanged
      */
     AllowRules(
             Subject self,
@@ -51,11 +50,15 @@ final class AllowRules {
         this.filter = filter;
     }
 
-    /** One side of a pair of nodes. */
+    /**
+     * One node of a pair, with its grant and pod CIDRs.
+     */
     private record Party(
             Subject node, Believed<NodeGrant> grant, List<Prefix> pods, boolean touched) {}
 
-    /** A prefix with its text, which many keys repeat. */
+    /**
+     * A CIDR with its text form, cached because many filter keys contain it.
+     */
     private record Prefix(Cidr cidr, String text) {}
 
     void allow(Set<Subject> cloud) {
@@ -84,7 +87,9 @@ final class AllowRules {
         }
     }
 
-    /** The Communities that a pair to decide may share. */
+    /**
+     * Returns the names of the Communities that can contain a pair that needs to be recomputed.
+     */
     private SortedSet<String> communities() {
         var names = new TreeSet<String>();
         for (var node : touched) {

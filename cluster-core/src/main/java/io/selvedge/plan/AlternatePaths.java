@@ -10,16 +10,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ways to a peer beside the plain one.
- *
- * @param elsewhere on a connector: the peer says that it holds others, which pass its packets on
- * @param punch null unless the tunnel leads through two NATs
- * @param tcpPort of the connector among the two, for where UDP does not pass; 0 for none
- * @param overUdp while the tunnel goes by that port, the connection that is planned otherwise
- * @param assigned null unless the connector among the two has a worker for the tunnel
- * @param relays whether the peer is an edge that relays for this node
- * @param byEdge what makes packets to the peer go by such an edge
- * @param barred own addresses at which no tunnel with the peer may stand: their uplinks are spent
+ * The options for reaching a peer other than by its default tunnel: hole punching, TCP fallback, IKE workers and relay edges.
+ * @param usesOtherConnector on a connector, whether the peer reports other active connectors, which then forward its packets
+ * @param punch the NAT mappings for UDP hole punching; null unless the tunnel crosses two NATs
+ * @param tcpPort the connector's port for TCP fallback when UDP is blocked; 0 if there is none
+ * @param overUdp the regular UDP connection while the tunnel uses TCP fallback; otherwise null
+ * @param assigned the connector's IKE worker for this tunnel; null if there is none
+ * @param relays whether the peer is an edge that relays traffic for this node
+ * @param edgeRelayRoutes the routes that send traffic for the peer through a relay edge
+ * @param barred local addresses that tunnels to the peer must not use, because their uplinks have exhausted their data budgets
  */
 public record AlternatePaths(
         boolean elsewhere,
@@ -38,7 +37,9 @@ public record AlternatePaths(
         barred = List.copyOf(barred);
     }
 
-    /** As records alone have them. */
+    /**
+     * Creates the options that follow from the records alone, without TCP fallback or barred addresses.
+     */
     AlternatePaths(
             boolean elsewhere,
             @Nullable Punch punch,
@@ -58,9 +59,13 @@ public record AlternatePaths(
                 elsewhere, punch, tcpPort, overUdp, assigned, relays, byEdge, own);
     }
 
-    /** A tunnel's worker, and the UDP port at which it is begun while that is out of reach. */
+    /**
+     * The IKE worker assigned to a tunnel, and the UDP port of the main IKE daemon, which is used while the worker is unreachable.
+     */
     public record Assigned(IkeWorker worker, int mainPort) {}
 
-    /** Where each of the two is outside of its NAT. */
+    /**
+     * The external NAT mappings of the two ends of a hole-punched tunnel.
+     */
     public record Punch(NatMapping here, NatMapping there) {}
 }

@@ -10,12 +10,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a node does for packets between cloud and edge, beside tunnels and filter.
- *
- * @param gateways its own addresses among pods that another CNI attaches, one of a family
- * @param connector those of the connectors, where these are reached by that CNI
- * @param behind the prefixes that are reached by way of them: by which of these addresses, best
- *     first
+ * The part of a node's plan that handles traffic between cloud and edge, apart from tunnels and the packet filter.
+ * @param gateways the node's own addresses in the pod network of another CNI plugin, one per IP family
+ * @param connectorAddresses the corresponding addresses of the connectors, if this node reaches the connectors through that CNI plugin
+ * @param connectorsByPrefix for each edge prefix, the connector addresses through which it is reachable, in order of preference
+ * @param hosts the address translation for traffic between pods and hosts on the other side
  */
 public record CloudPlan(
         List<IpAddress> gateways,

@@ -18,12 +18,11 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Adds to a plan what joins edges with all nodes of the cloud (N2, N8). Beside another CNI only the
- * edges' prefixes are guarded, so that nothing within the cloud ever waits for a record.
+ * Adds to a plan the routes, filter rules and NAT that connect edges with all nodes in the cloud. On a node whose pods use another CNI plugin, only the edge prefixes fail closed, so that traffic within the cloud never depends on a record.
  */
 final class CloudPlanner {
 
-    static final String RULE = "every node with the cloud";
+    static final String RULE = "cloud access is allowed by default";
 
     private final Plan plan;
     private final View view;
@@ -104,7 +103,7 @@ final class CloudPlanner {
 
     private void guard(Believed<NodeGrant> edge) {
         var closed =
-                new Reason("fail closed: edges are behind the connector", List.of(edge.record()));
+                new Reason("fail closed: edges are reachable only through a connector", List.of(edge.record()));
         for (var cidr : defaults.served(edge.payload().podCidrs())) {
             put(ip, new IpResource.EdgeRoute(cidr, null), closed);
             if (own.isConnector()) {
@@ -114,8 +113,7 @@ final class CloudPlanner {
     }
 
     /**
-     * Each edge is sought behind the connector by which it sends, so that answers come the same
-     * way.
+     * Returns, for each edge prefix, the connector addresses in order of preference. The connector through which the edge sends comes first, so that replies take the same path.
      */
     private SortedMap<Cidr, List<IpAddress>> behind() {
         var behind = new TreeMap<Cidr, List<IpAddress>>();
@@ -138,7 +136,9 @@ final class CloudPlanner {
         return connectors.flatMap(connector -> cloud.probes(connector).stream()).toList();
     }
 
-    /** Of a node that is none. */
+    /**
+     * Returns the grants of the connectors that this node peers with. Only meaningful on a node that is not a connector.
+     */
     private Stream<NodeGrant> connectors() {
         return plan.peers().values().stream()
                 .filter(peer -> peer.kind() == PeerPlan.Kind.CONNECTOR)

@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The choice among a fabric's connectors, which all make alike from records alone (N7). */
+/**
+ * Ranks a fabric's connectors for a node. The ranking depends only on records, so all nodes compute the same result.
+ */
 public final class Connectors {
     private Connectors() {}
 
     /**
-     * Best first, by rendezvous hashing: nodes spread evenly, and when a connector goes only its
-     * own move.
+     * Returns the connectors in the node's order of preference, using rendezvous hashing. Nodes spread evenly across connectors, and removing a connector moves only the nodes that used it.
      */
     public static List<Subject> preferred(Subject node, Collection<Subject> connectors) {
         return connectors.stream()
@@ -26,7 +27,9 @@ public final class Connectors {
                 .toList();
     }
 
-    /** In the order in which a node is sought behind them: those that it says it holds first. */
+    /**
+     * Returns the connectors in the order in which other nodes should try them to reach the given node. The connectors that the node reports as active come first.
+     */
     public static List<Subject> leadingTo(Subject node, View view) {
         var settings = view.settings();
         Set<Subject> all = settings == null ? Set.of() : settings.payload().connectors().keySet();
@@ -38,7 +41,9 @@ public final class Connectors {
                 .toList();
     }
 
-    /** The finalizer of MurmurHash3 over two hashes that the language defines. */
+    /**
+     * Returns the rendezvous hashing weight of a connector for a node. It applies the MurmurHash3 finalizer to two hash codes that are the same on every JVM.
+     */
     private static long weight(Subject node, Subject connector) {
         long mixed = 0x9e3779b97f4a7c15L * node.uid().hashCode() + connector.uid().hashCode();
         mixed = (mixed ^ (mixed >>> 33)) * 0xff51afd7ed558ccdL;

@@ -10,11 +10,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What has to change for the machine to hold what is planned, and nothing else. Applying it to what
- * was observed gives what is desired; between equals it is empty.
- *
- * @param remove keys of what stands and is not planned, sorted
- * @param add what is planned and does not stand, sorted by key
+ * The minimal set of changes that brings the host's resources in line with the plan. Applying it to the observed state gives the desired state, and it is empty if the two are equal.
+ * @param remove the sorted keys of the resources that exist but are not planned
+ * @param add the resources that are planned but do not exist, sorted by key
  */
 public record Diff<R extends Resource>(SortedSet<String> remove, List<Planned<R>> add) {
     public Diff {
@@ -22,6 +20,9 @@ public record Diff<R extends Resource>(SortedSet<String> remove, List<Planned<R>
         add = List.copyOf(add);
     }
 
+/**
+     * Compares the keys of the observed resources with the desired resources.
+     */
     public static <R extends Resource> Diff<R> between(
             SortedSet<String> observed, SortedMap<String, Planned<R>> desired) {
         var remove = new TreeSet<>(observed);

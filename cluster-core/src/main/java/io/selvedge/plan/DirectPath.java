@@ -12,17 +12,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The direct path between two nodes, the same from both ends: who initiates, and to where.
- *
- * @param initiator the one end that initiates
- * @param addresses underlay addresses of the other end, in order of preference
+ * Describes the direct path between two nodes: the node that initiates the tunnel and the addresses that it connects to. Both ends compute the same value.
+ * @param initiator the only end that initiates IKE
+ * @param addresses the underlay addresses of the responder, in order of preference
  */
 record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int port, Reason reason) {
 
     /**
-     * Through two NATs (N5); null unless both know their mappings, and one of these holds for
-     * others too. The end whose port is harder to foresee initiates: the other's NAT may let it in
-     * by its address.
+     * Returns a path through two NATs that uses UDP hole punching. Returns null unless the nodes are in different sites, both know their NAT mappings, and at least one mapping is endpoint-independent. The end whose port is harder to predict initiates, because the other end's NAT may admit it based on its address alone.
      */
     static @Nullable DirectPath punched(TunnelEnd a, TunnelEnd b) {
         var ofA = a.mapping();
@@ -53,7 +50,9 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
         return mapping.varies() ? 2 : mapping.port() == IpsecResource.Connection.NAT_PORT ? 0 : 1;
     }
 
-    /** The best direct path, or null when it would take holes in two NATs. */
+    /**
+     * Returns the best direct path without hole punching, or null if there is none, for example because both nodes are behind NAT.
+     */
     static @Nullable DirectPath between(TunnelEnd a, TunnelEnd b) {
         boolean ordered = a.node().compareTo(b.node()) <= 0;
         var low = ordered ? a : b;
@@ -70,7 +69,9 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
         return toLow == null ? null : toLow.from(high, behindNat(high));
     }
 
-    /** Both ends give the same reason, so it names them. */
+    /**
+     * Describes a node that is behind NAT. The text uses the node's name because both ends must produce the same reason.
+     */
     private static String behindNat(TunnelEnd end) {
         return end.says().name() + " is behind NAT";
     }
@@ -82,7 +83,7 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
         }
         var reason =
                 new Reason(
-                        "both on the LAN of site " + high.says().site(),
+                        "both are on the LAN of site " + high.says().site(),
                         List.of(high.grant().record(), endpoint.record()));
         return new DirectPath(
                 Via.LAN,
@@ -92,7 +93,9 @@ record DirectPath(Via via, Subject initiator, List<IpAddress> addresses, int por
                 reason);
     }
 
-    /** Addresses by which anybody reaches a node, and the records that say so. */
+    /**
+     * The public addresses of a node, and the records from which they are taken.
+     */
     private record Reachable(String name, List<IpAddress> says, int port, List<String> records) {
         DirectPath from(TunnelEnd initiator, String why) {
             var at = says.stream().map(IpAddress::toString).collect(Collectors.joining(", "));

@@ -9,25 +9,22 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** What Selvedge keeps in its own nftables table. */
+/**
+ * A resource that Selvedge manages in its own nftables table.
+ */
 public sealed interface FilterResource extends Resource {
 
     /**
-     * The chains and rules, which change only with a version, a setting, or the holders of the
-     * authority.
-     *
-     * @param tunnelDevices where decrypted packets come from and packets to encrypt go to
-     * @param localDevices where own pods and own addresses live: own device, CNI bridge
-     * @param controlPort UDP port of the gossip, between fabric addresses
-     * @param gatewayPort UDP port of the reports, between fabric addresses
-     * @param clusterPort TCP port of the Akka cluster, between fabric addresses
-     * @param apiPort TCP port of the authority's API, between fabric addresses; 0 where none is
-     *     open
-     * @param oneWay whether answers to what it relays may go by another connector
-     * @param within holds all that is protected, so that other packets are soon let pass; empty
-     *     where that is not known
-     * @param unpaced on a hub, the fabric addresses whose TCP keeps no pace: its own, and those
-     *     that hold the authority; empty on other nodes, which pace nobody
+     * The fixed chains and rules of the nftables table. They change only with the software version, a setting, or the set of nodes that run the authority.
+     * @param tunnelDevices the devices that deliver decrypted packets and accept packets for encryption
+     * @param localDevices the devices with local pods and local addresses: Selvedge's own device and the CNI bridge
+     * @param controlPort the UDP port for gossip between fabric addresses
+     * @param gatewayPort the UDP port for reports between fabric addresses
+     * @param clusterPort the TCP port of the Akka cluster between fabric addresses
+     * @param apiPort the TCP port of the authority's API between fabric addresses; 0 if the port is not open
+     * @param asymmetric whether replies to traffic that this node relays may return through another connector
+     * @param protectedCidrs the prefixes that cover all protected addresses, so that other packets can be accepted early; empty if they are not known
+     * @param rateLimitExempt on a connector or cloud node, the fabric addresses that are exempt from the TCP rate limit: the node's own and those of the authority nodes; empty on other nodes, which have no such limit
      */
     record Skeleton(
             SortedSet<String> tunnelDevices,
@@ -67,12 +64,14 @@ public sealed interface FilterResource extends Resource {
         }
     }
 
-    /** Packets from one prefix to another may flow. One direction; a pair of nodes has both. */
+    /**
+     * Allows packets from one prefix to another. Each pair covers one direction, so two nodes need two pairs.
+     */
     record Pair(Cidr source, Cidr destination) implements FilterResource {
         public Pair {
             if (source.isV6() != destination.isV6()) {
                 throw new IllegalArgumentException(
-                        "no packet goes from " + source + " to " + destination);
+                        "source " + source + " and destination " + destination + " have different IP families");
             }
         }
 
@@ -81,18 +80,24 @@ public sealed interface FilterResource extends Resource {
             return key(source.toString(), destination.toString());
         }
 
-        /** The other direction. */
+        /**
+         * Returns the pair for the opposite direction.
+         */
         Pair back() {
             return new Pair(/* source= */ destination, /* destination= */ source);
         }
 
-        /** The key of a pair whose prefixes have these texts. */
+        /**
+         * Returns the resource key of a pair, given the text form of its two prefixes.
+         */
         static String key(String source, String destination) {
             return "pair " + source + " " + destination;
         }
     }
 
-    /** A pod CIDR of this very node. */
+    /**
+     * A pod CIDR of the local node.
+     */
     record OwnPods(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
@@ -100,7 +105,9 @@ public sealed interface FilterResource extends Resource {
         }
     }
 
-    /** A cluster CIDR: nothing to or from it passes but pairs, and never outside a tunnel. */
+    /**
+     * A cluster CIDR that the filter protects. Packets to or from it pass only if a {@link Pair} allows them, and never outside a tunnel.
+     */
     record Cluster(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
@@ -108,7 +115,9 @@ public sealed interface FilterResource extends Resource {
         }
     }
 
-    /** The prefix of the fabric addresses: control, cluster port and ICMP echo pass within it. */
+    /**
+     * The prefix of all fabric addresses. The filter allows control traffic, Akka cluster traffic and ICMP echo within it.
+     */
     record Fabric(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
@@ -117,8 +126,7 @@ public sealed interface FilterResource extends Resource {
     }
 
     /**
-     * A prefix of the host's own network that lies in one of the fabric's: the host may talk to it,
-     * outside of any tunnel.
+     * A prefix of the host's own network that overlaps a prefix of the fabric. The host may exchange traffic with it outside the tunnels.
      */
     record Underlay(Cidr cidr) implements FilterResource {
         @Override
@@ -127,7 +135,9 @@ public sealed interface FilterResource extends Resource {
         }
     }
 
-    /** Such a prefix in which no node has pods, so that own pods may talk to it, too. */
+    /**
+     * An {@link Underlay} prefix that contains no pod or fabric addresses, so local pods may also exchange traffic with it.
+     */
     record Lan(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
@@ -135,7 +145,9 @@ public sealed interface FilterResource extends Resource {
         }
     }
 
-    /** Pods of the cloud that another CNI attaches: they may talk with each {@link OpenEdge}. */
+    /**
+     * A prefix of cloud pods that use another CNI plugin. These pods may exchange traffic with every {@link OpenEdge}.
+     */
     record CloudPods(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
@@ -143,7 +155,9 @@ public sealed interface FilterResource extends Resource {
         }
     }
 
-    /** A pod CIDR of an edge that is not closed to the cloud. */
+    /**
+     * A pod CIDR of an edge that allows traffic with the cloud.
+     */
     record OpenEdge(Cidr cidr) implements FilterResource {
         @Override
         public String key() {
@@ -151,7 +165,9 @@ public sealed interface FilterResource extends Resource {
         }
     }
 
-    /** A service CIDR: a packet to it that nothing translated is dropped. */
+    /**
+     * A service CIDR. The filter drops packets to it that no service rule has translated.
+     */
     record Services(Cidr cidr) implements FilterResource {
         @Override
         public String key() {

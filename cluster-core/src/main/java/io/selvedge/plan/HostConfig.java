@@ -11,21 +11,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What a plan needs to know of the machine it is for: names of devices and ports, equal for every
- * node of a fabric save the CNI bridge, and what its kernel can do.
- *
- * @param relayDevice the device of the tunnels to connectors
- * @param directDevice the device of the tunnels between members of a Community
- * @param ownDevice the device that holds the node's overlay addresses
+ * The host properties that the planner needs: device names, ports and kernel capabilities. Device names and ports are the same on every node of a fabric, except for the CNI bridge.
+ * @param relayDevice the device for tunnels to connectors
+ * @param directDevice the device for tunnels between members of a Community
+ * @param ownDevice the device to which the node's overlay addresses are assigned
  * @param bridge the CNI bridge
- * @param controlPort UDP port of the gossip
- * @param gatewayPort UDP port of the reports
- * @param clusterPort TCP port of the Akka cluster
- * @param apiPort TCP port of the authority's API; 0 on nodes that neither serve nor ask it
- * @param ipv6 whether the machine's kernel has IPv6; else nothing of it is planned
- * @param inCloud whether it was enrolled as another than an edge: when its grant ends, the pods of
- *     another CNI go on
- * @param nameServers where its pods ask for names
+ * @param controlPort the UDP port for gossip
+ * @param gatewayPort the UDP port for reports
+ * @param clusterPort the TCP port of the Akka cluster
+ * @param apiPort the TCP port of the authority's API; 0 on nodes that neither serve nor call the API
+ * @param ipv6 whether the kernel supports IPv6; if not, no IPv6 resources are planned
+ * @param inCloud whether the node was enrolled in a role other than edge; pods that use another CNI plugin then keep working if the node loses its grant
+ * @param nameServers the addresses to which local pods send DNS queries
  */
 public record HostConfig(
         String relayDevice,
@@ -43,68 +40,97 @@ public record HostConfig(
         nameServers = List.copyOf(nameServers);
     }
 
-    /** The devices that userspace ESP makes, numbered as its daemons start: the relay's first. */
+    /**
+     * The default device for tunnels to connectors. Userspace ESP numbers its devices in the order in which the IKE daemons start, and the relay daemon starts first.
+     */
     public static final String RELAY_DEVICE = "ipsec0";
 
     public static final String DIRECT_DEVICE = "ipsec1";
 
-    /** All that a node's IKE daemons may have: on a connector the second is a worker's. */
+    /**
+     * The names of all devices that a node's IKE daemons can create. On a connector, the second device belongs to an IKE worker.
+     */
     public static final List<String> TUNNEL_DEVICES =
             Stream.concat(Stream.of(RELAY_DEVICE), IkeWorker.DEVICES.stream()).toList();
 
-    /** Of each, in bytes: that which userspace ESP gives its device, so that all ends agree. */
+    /**
+     * The MTU of every tunnel device, in bytes. It equals the MTU that userspace ESP sets on its device, so that all ends agree.
+     */
     public static final int TUNNEL_MTU = 1400;
 
     /**
-     * The own device beside Calico, which takes the newest device's address for its node's unless
-     * the name is one of some that it passes over.
+     * The name of Selvedge's own device on nodes that run Calico. Calico takes the address of the newest device as the node address, unless the device name matches its exclusion list, as this name does.
      */
     public static final String BESIDE_CALICO = "dummy-selvedge";
 
     /**
-     * The UDP port from which a node punches and asks for its mapping; the filter makes it IKE's.
+     * The UDP source port for hole punching and NAT mapping discovery. The packet filter rewrites it to the IKE port.
      */
     public static final int STAND_IN_PORT = 4502;
 
-    /** The name of the CNI network, which never changes on a node: host-local files by it. */
+    /**
+     * The name of the CNI network. It must never change on a node, because host-local IPAM stores its allocations under this name.
+     */
     public static final String NETWORK = "selvedge";
 
-    /** The routing table of the paths that carry now. */
+    /**
+     * The routing table that contains the routes of the currently healthy paths.
+     */
     public static final int PATH_TABLE = 219;
 
-    /** The routing table that the daemon of direct tunnels fills by itself; nobody looks there. */
+    /**
+     * The routing table into which the IKE daemon for direct tunnels installs its own routes. No routing rule refers to this table.
+     */
     public static final int DIRECT_TABLE = 221;
 
-    /** The routing table of the direct tunnels that stand, whether they carry or not. */
+    /**
+     * The routing table that lets probes use every established direct tunnel, whether or not the tunnel is healthy.
+     */
     public static final int PROBE_TABLE = 222;
 
-    /** The routing table of {@link IpResource.EdgeRoute}s. */
+    /**
+     * The routing table that contains the {@link IpResource.EdgeRoute}s to edge pods.
+     */
     public static final int EDGE_TABLE = 223;
 
-    /** The routing table of the way to peers by the uplink that is chosen. */
+    /**
+     * The routing table that contains the routes to peers through the selected uplink.
+     */
     public static final int UPLINK_TABLE = 224;
 
-    /** Of routes by uplinks, so that nobody takes them for the host's own. */
+    /**
+     * The metric of Selvedge's uplink routes. The unusual value distinguishes them from the host's own routes.
+     */
     public static final long UPLINK_METRIC = 4278198273L;
 
     static final int EDGE_PRIORITY = 230;
 
-    /** Of the rule that leads to {@link #PATH_TABLE}. */
+    /**
+     * The priority of the routing rule that selects {@link #PATH_TABLE}.
+     */
     public static final int PATH_PRIORITY = 210;
 
-    /** Behind the paths, and before the rule of the relay's IKE daemon. */
+    /**
+     * The priority of routing rules that bypass the relay IKE daemon's routes. They come after the path table's rule and before the daemon's rule.
+     */
     public static final int PAST_DAEMON_PRIORITY = 215;
 
-    /** Of the rule to the node's own pods, the first of ours. */
+    /**
+     * The priority of the first routing rule that Selvedge manages, which routes traffic to local pods.
+     */
     public static final int FIRST_PRIORITY = 206;
 
     static final int PROBE_PRIORITY = FIRST_PRIORITY + 1;
     static final int NEAR_PRIORITY = PATH_PRIORITY - 1;
 
-    /** Behind the relay's IKE daemon: what no tunnel took by then meets no rule of another. */
+    /**
+     * The priority of the routing rules that follow the relay IKE daemon's rule. They send fabric traffic that no tunnel matched to the main table before a foreign rule can match it.
+     */
     public static final int LAST_PRIORITY = 221;
 
-    /** The kernel settings without which a node forwards nothing, or too much. */
+    /**
+     * The sysctls that every node needs in order to forward packets correctly: IPv4 forwarding on, reverse path filtering and ICMP redirects off.
+     */
     static final List<IpResource.Sysctl> SYSCTLS =
             List.of(
                     new IpResource.Sysctl("net.ipv4.ip_forward", "1"),
@@ -113,23 +139,31 @@ public record HostConfig(
                     new IpResource.Sysctl("net.ipv4.conf.all.send_redirects", "0"),
                     new IpResource.Sysctl("net.ipv4.conf.default.send_redirects", "0"));
 
-    /** Where pods have IPv6; elsewhere a host is left as it is. */
+    /**
+     * The sysctl that enables IPv6 forwarding. It is planned only if pods use IPv6.
+     */
     static final IpResource.Sysctl FORWARDING_V6 =
             new IpResource.Sysctl("net.ipv6.conf.all.forwarding", "1");
 
-    /** The routing table of one uplink: by its name, so that it stays while others come and go. */
+    /**
+     * Returns the routing table number of an uplink. It is derived from the device name, so it does not change when other uplinks are added or removed.
+     */
     static int uplinkTable(String device) {
         return 0x5e000000 + (device.hashCode() & 0xffffff);
     }
 
-    /** The names of the kernel settings that every plan speaks of. */
+    /**
+     * Returns the names of the sysctls that every plan sets.
+     */
     public static SortedSet<String> sysctls() {
         var names = new TreeSet<String>();
         SYSCTLS.forEach(sysctl -> names.add(sysctl.name()));
         return names;
     }
 
-    /** The prefixes that the machine can serve. */
+    /**
+     * Returns the prefixes whose IP family the host supports.
+     */
     SortedSet<Cidr> served(SortedSet<Cidr> prefixes) {
         return ipv6
                 ? prefixes
@@ -138,7 +172,9 @@ public record HostConfig(
                         .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Whether the machine can have addresses of a prefix. */
+    /**
+     * Returns whether the host supports the IP family of the prefix.
+     */
     public boolean serves(Cidr prefix) {
         return ipv6 || !prefix.isV6();
     }
@@ -147,7 +183,9 @@ public record HostConfig(
         return new TreeSet<>(List.of(relayDevice, directDevice));
     }
 
-    /** What pods' packets come and go by. */
+    /**
+     * Returns the devices between which pod traffic is forwarded: the tunnel devices and the CNI bridge.
+     */
     public SortedSet<String> forwarders() {
         return new TreeSet<>(List.of(relayDevice, directDevice, bridge));
     }

@@ -12,15 +12,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * How pods reach the hosts on the other side, cloud or edge, by the addresses that Kubernetes has
- * of those (N2). Such an address enters no tunnel, which may itself end there: packets travel to
- * the node's gateway in its place.
- *
- * @param pods whose packets to {@code others} are translated
- * @param far the pods on the other side
- * @param others by the addresses of the other side's nodes, their gateways
- * @param own the same of this node
- * @param senders from which packets go to {@code far} that are of no pod, as those of a NodePort
+ * The address translation that lets pods reach hosts on the other side (cloud or edge) at their Kubernetes node addresses. A node address cannot be routed into a tunnel, because it may be the tunnel's own endpoint. Packets are therefore sent to the gateway address of the node's pod CIDR instead.
+ * @param pods the pod prefixes whose packets to {@code remoteGateways} are translated
+ * @param remotePods the pod prefixes on the other side
+ * @param remoteGateways the gateway address for each node address on the other side
+ * @param localGateways the gateway address for each node address of the local node
+ * @param senders the source addresses for packets to {@code remotePods} that do not come from a pod, such as NodePort traffic
  */
 public record HostNat(
         SortedSet<Cidr> pods,

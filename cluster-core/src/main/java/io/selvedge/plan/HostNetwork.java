@@ -18,11 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The prefixes of the host's own network. Where one lies in a prefix of the fabric, as a plant's
- * LAN in 10/8 or an uplink behind carrier-grade NAT may, the host goes first: without its underlay
- * a node is nothing.
- *
- * @param routers where its routes lead that are not the default, as those of another CNI
+ * The prefixes and routes of the host's own (underlay) network. A host prefix can overlap a fabric prefix, for example a factory LAN in 10.0.0.0/8 or an uplink behind carrier-grade NAT. The host's network then takes precedence, because the node cannot work without its underlay.
+ * @param routers the next hop of each non-default route, such as the routes of another CNI plugin
  */
 public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> routers) {
     public static final HostNetwork UNKNOWN = new HostNetwork(new TreeSet<>(), new TreeMap<>());
@@ -32,14 +29,14 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         routers = Collections.unmodifiableSortedMap(new TreeMap<>(routers));
     }
 
-    /** A next hop. */
+    /**
+     * The next hop of a route on the host.
+     */
     public record Router(IpAddress address, String device) {}
 
     /**
-     * The plan of a cloud agent, with its edges behind whatever leads to a connector's own pods
-     * (N8).
-     *
-     * @param silent addresses of connectors that have stopped answering
+     * Returns the plan of a cloud agent with its edge routes resolved. Each edge prefix is routed to the next hop that the host uses to reach a connector's pods.
+     * @param unresponsive the connector addresses that have stopped answering probes and must not be used
      */
     public Plan routed(Plan plan, Set<IpAddress> silent) {
         var cloud = plan.cloud();
@@ -65,8 +62,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
                                     var route = new IpResource.EdgeRoute(to, hops.get(connector));
                                     var why =
                                             new Reason(
-                                                    "the cloud's own way to the connector's "
-                                                            + connector,
+                                                    "follows the cloud's route to the connector address " + connector,
                                                     List.of());
                                     ip.remove(new IpResource.EdgeRoute(to, null).key());
                                     ip.put(route.key(), new Planned<>(route, why));
@@ -86,13 +82,17 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         return null;
     }
 
-    /** Whether another route leads there than the default. */
+    /**
+     * Returns whether the address is in a local prefix or is reached by a non-default route.
+     */
     boolean isNear(IpAddress address) {
         return Stream.concat(prefixes.stream(), routers.keySet().stream())
                 .anyMatch(prefix -> prefix.contains(address));
     }
 
-    /** By prefix of the host, the one of the fabric that it shares addresses with. */
+    /**
+     * Returns each host prefix that overlaps a fabric prefix, mapped to that fabric prefix.
+     */
     public SortedMap<Cidr, Cidr> overlaps(View view) {
         var overlaps = new TreeMap<Cidr, Cidr>();
         var settings = view.settings();
@@ -110,7 +110,9 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
         return overlaps;
     }
 
-    /** The plan that leaves the host its network; the same one where nothing overlaps. */
+    /**
+     * Returns the plan with exceptions that keep the host's own network reachable where it overlaps the fabric. Returns the same plan if nothing overlaps.
+     */
     public Plan sparedBy(Plan plan, View view) {
         var overlaps = overlaps(view);
         if (overlaps.isEmpty()) {
@@ -125,7 +127,7 @@ public record HostNetwork(SortedSet<Cidr> prefixes, SortedMap<Cidr, Router> rout
             }
         }
         overlaps.forEach((prefix, other) -> {
-            var why = new Reason("the host's own network lies in " + other, List.of());
+            var why = new Reason("the host's own network overlaps " + other, List.of());
             senders.forEach(device -> {
                 var rule = new IpResource.NearRule(prefix, device, HostConfig.NEAR_PRIORITY);
                 ip.put(rule.key(), new Planned<>(rule, why));

@@ -9,15 +9,12 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * One of the IKE daemons among which a connector shares out its tunnels (Q3), for what a daemon
- * spends on a tunnel, and in userspace on each packet, grows with how many it has. The main daemon
- * goes on to take anybody. See ADR 6.
- *
- * @param number from 1 to {@value #COUNT}
+ * One of the additional IKE daemons across which a connector distributes its tunnels. A daemon's cost per tunnel, and per packet with userspace ESP, grows with its number of tunnels. The main daemon still accepts connections from any node. See ADR 6.
+ * @param number the worker number, from 1 to {@value #COUNT}
  */
 public record IkeWorker(int number) {
     /**
-     * No setting: a node that was away while it changed would come to one that does not know it.
+     * The number of IKE workers on a connector. It is not configurable, because a node that was offline during a change would connect to a worker that does not know the node.
      */
     public static final int COUNT = 8;
 
@@ -26,43 +23,57 @@ public record IkeWorker(int number) {
 
     public static final List<String> DEVICES = ALL.stream().map(IkeWorker::device).toList();
 
-    /** Of all, as a range. */
+    /**
+     * The UDP ports of all workers, formatted as a range.
+     */
     public static final String PORTS = ALL.getFirst().port() + "-" + ALL.getLast().port();
 
     public IkeWorker {
         if (number < 1 || number > COUNT) {
             throw new IllegalArgumentException(
-                    "there is no worker %d: name one from 1 to %d".formatted(number, COUNT));
+                    "invalid IKE worker number %d: must be between 1 and %d".formatted(number, COUNT));
         }
     }
 
-    /** That of a node. Fabric addresses are given in a row, so all get as many. */
+    /**
+     * Returns the worker assigned to the node with the given fabric address. Fabric addresses are allocated sequentially, so the workers get equal numbers of nodes.
+     */
     public static IkeWorker of(IpAddress fabricAddress) {
         byte[] bytes = fabricAddress.bytes().toArray();
         return ALL.get(Math.floorMod(bytes[bytes.length - 1], COUNT));
     }
 
-    /** Whether a plan is of a connector that runs them. */
+    /**
+     * Returns whether the plan belongs to a connector that runs IKE workers.
+     */
     public static boolean areIn(Plan plan) {
         return plan.ip().containsKey(new IpResource.Forwarder(DEVICES.getLast()).key());
     }
 
-    /** Of UDP, for IKE and ESP. */
+    /**
+     * Returns the worker's UDP port for IKE and ESP.
+     */
     public int port() {
         return 4510 + number;
     }
 
-    /** Numbered on from {@link HostConfig#RELAY_DEVICE}, the main daemon's. */
+    /**
+     * Returns the name of the worker's tunnel device. The numbering continues from the main daemon's {@link HostConfig#RELAY_DEVICE}.
+     */
     public String device() {
         return "ipsec" + number;
     }
 
-    /** The routing table that it fills. */
+    /**
+     * Returns the routing table into which the worker installs its routes.
+     */
     public int table() {
         return 230 + number;
     }
 
-    /** What it holds of {@link Plan#relay}; nothing where it is not to run. */
+    /**
+     * Returns the resources from {@link Plan#relay} that this worker loads, or an empty map if the plan does not use workers.
+     */
     public SortedMap<String, Planned<IpsecResource>> share(Plan plan) {
         var share = new TreeMap<String, Planned<IpsecResource>>();
         if (areIn(plan)) {

@@ -20,9 +20,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's plan, carried from view to view: only what rests on a changed record is planned anew.
- * Each plan equals {@link Planner#plan} of its view, and shares with its predecessor what did not
- * change; between views that plan the same it is the same object. Owned by one thread.
+ * Computes a node's plan incrementally, recomputing only the parts that depend on changed records. Each result equals {@link Planner#plan} for the same view and shares its unchanged parts with the previous plan. If nothing changes, the previous plan object is returned. Not thread-safe.
  */
 public final class IncrementalPlanner {
     private final Subject self;
@@ -38,7 +36,9 @@ public final class IncrementalPlanner {
     private @Nullable Parts parts;
     private @Nullable Plan plan;
 
-    /** With what the {@link CloudPlanner} adds. */
+    /**
+     * The last plan, including the additions of {@link CloudPlanner}.
+     */
     private @Nullable Plan joined;
 
     public IncrementalPlanner(Subject self, HostConfig defaults) {
@@ -48,7 +48,9 @@ public final class IncrementalPlanner {
         this.pairs = new PrefixPairs(self);
     }
 
-    /** The plan of a view. After a failure the next one is made from nothing. */
+    /**
+     * Returns the plan for the view. If planning throws an exception, the cached state is discarded and the next call plans from scratch.
+     */
     public Plan next(View view) {
         try {
             return planned(view);
@@ -200,14 +202,16 @@ public final class IncrementalPlanner {
         return plan;
     }
 
-    /** What a plan is made of, none of which changes once it is there. */
+    /**
+     * The immutable parts from which a plan is assembled.
+     */
     private record Parts(
             NodeBaseline ground,
             SortedMap<String, Planned<FilterResource>> filter,
             SortedMap<String, Planned<IpsecResource>> relay,
             SortedMap<String, Planned<IpsecResource>> direct,
             SortedMap<Subject, PeerPlan> peers) {
-        @SuppressWarnings("ReferenceEquality") // Maps are replaced, so another map is news.
+        @SuppressWarnings("ReferenceEquality") // A map is replaced whenever it changes.
         boolean isSame(Parts other) {
             return ground == other.ground
                     && filter == other.filter

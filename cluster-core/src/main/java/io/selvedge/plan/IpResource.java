@@ -10,17 +10,23 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What Selvedge keeps in the kernel's IP stack, beside the tunnels and the filter. */
+/**
+ * A resource that Selvedge manages in the kernel's IP stack, such as a device, address, route, routing rule or sysctl. Tunnels and the packet filter have their own resource types.
+ */
 public sealed interface IpResource extends Resource {
     /** A policy routing rule. The kernel evaluates rules in ascending order of priority. */
     sealed interface Rule extends IpResource {
         int priority();
     }
 
-    /** The TOS of probes of single tunnels: a code point that nobody assigned (RFC 2474). */
+    /**
+     * The TOS value that marks probes of a specific tunnel. It is an unassigned DSCP code point (RFC 2474).
+     */
     int PROBE_TOS = 0x14;
 
-    /** Our own device: a bridge without ports, up. It holds addresses and no traffic. */
+    /**
+     * Selvedge's own network device: a bridge without ports that is up. It only has addresses assigned and does not forward traffic.
+     */
     record Device(String name) implements IpResource {
         @Override
         public String key() {
@@ -28,7 +34,9 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** A local address, as /32 or /128, on our own device. */
+    /**
+     * A local /32 or /128 address on Selvedge's own device.
+     */
     record Address(IpAddress address, String device) implements IpResource {
         @Override
         public String key() {
@@ -36,7 +44,9 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** Packets to an own pod CIDR are routed by the main table, before any tunnel's. */
+    /**
+     * A routing rule that sends packets for a prefix to the main table. For example, it routes packets for local pods before any tunnel route can match.
+     */
     record RuleToMain(Cidr to, int priority) implements Rule {
         @Override
         public String key() {
@@ -45,9 +55,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * Packets to a prefix pass over the rules that others, as VPNs do, have put before ours. Is
-     * nothing in the kernel while there are none; stands only beside a {@link RuleToMain} of the
-     * prefix with {@link HostConfig#LAST_PRIORITY}.
+     * Makes packets for a prefix skip foreign routing rules, such as those of a VPN, that come before Selvedge's rules. Nothing is installed in the kernel while there are no such rules. Requires a {@link RuleToMain} for the same prefix with {@link HostConfig#LAST_PRIORITY}.
      */
     record Precedence(Cidr to) implements IpResource {
         @Override
@@ -56,7 +64,9 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** All packets of a family are routed by another table, if it has a route. */
+    /**
+     * A routing rule that looks up all packets of one IP family in the given table.
+     */
     record RuleToTable(boolean v6, int table, int priority) implements Rule {
         @Override
         public String key() {
@@ -65,10 +75,8 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * Packets to the host's own network are routed by the main table, if the host or its pods send
-     * them: what is only relayed goes on to where the fabric says.
-     *
-     * @param from the device that they come in by; {@code lo} for the host's own
+     * A routing rule that sends packets for the host's own network to the main table, if they come from the host or its pods. Relayed packets still follow the fabric's routes.
+     * @param from the incoming device, or {@code lo} for packets from the host itself
      */
     record NearRule(Cidr to, String from, int priority) implements Rule {
         @Override
@@ -78,8 +86,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * Probes of single tunnels, known by the node's own address and a TOS of their own, are routed
-     * by a table that holds these only. An echo keeps its TOS, so its answer is, too.
+     * A routing rule that sends tunnel probes to a dedicated table. Probes are recognized by the node's fabric address as source and by {@link #PROBE_TOS}. An echo reply has the TOS of its request, so replies use the same table.
      */
     record ProbeRule(IpAddress from, int table, int priority) implements Rule {
         @Override
@@ -89,9 +96,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * Answers to probes of single tunnels go back by the device that the probe came in by. IPv6
-     * routes them by that alone: the answer to an echo has its class, but none while its way is
-     * looked for.
+     * A routing rule that sends the reply to a tunnel probe back through the device on which the probe arrived. IPv6 needs this rule because the kernel ignores the traffic class of an echo reply during the route lookup.
      */
     record AnswerRule(IpAddress from, String device, int table, int priority) implements Rule {
         @Override
@@ -101,7 +106,9 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** Probes of single tunnels go no other way. */
+    /**
+     * A routing rule that rejects tunnel probes that have no route in the probe table, so that they cannot take another path.
+     */
     record ProbeStop(IpAddress from, int priority) implements Rule {
         @Override
         public String key() {
@@ -110,16 +117,17 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A path that carries: packets to a prefix of a peer go by its tunnel.
-     *
-     * @param mtu the largest packet that passes, in bytes; 0 where the device's own does
+     * A route that sends packets for a peer's prefix through a healthy tunnel.
+     * @param mtu the path MTU in bytes, or 0 to use the device's MTU
      */
     record PathRoute(Cidr to, String device, IpAddress source, int mtu) implements IpResource {
         public PathRoute(Cidr to, String device, IpAddress source) {
             this(to, device, source, 0);
         }
 
-        /** The same way for packets of another size. */
+        /**
+         * Returns a copy of this route with a different MTU.
+         */
         public PathRoute limited(int other) {
             return new PathRoute(to, device, source, other);
         }
@@ -136,7 +144,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A tunnel that stands: probes of it go to the peer by it, of any size, and nothing else does.
+     * A route that sends only probes, of any size, to a peer through an established tunnel.
      */
     record ProbeRoute(IpAddress to, String device, IpAddress source) implements IpResource {
         @Override
@@ -146,10 +154,8 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * Where a node beside another CNI sends packets for an edge's pods that no tunnel of its own
-     * takes. Goes before that CNI's routes, which may lead to the edge in clear.
-     *
-     * @param hop null for nowhere
+     * A route to an edge's pods on a node that runs another CNI plugin, for packets that none of the node's own tunnels match. It takes precedence over that plugin's routes, which could send the packets to the edge unencrypted.
+     * @param hop the next hop, or null to make the prefix unreachable
      */
     record EdgeRoute(Cidr to, @Nullable Hop hop) implements IpResource {
         @Override
@@ -158,15 +164,21 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** The next router on a device, and the address from which the host itself sends there. */
+    /**
+     * The next hop of a route: the router, the device, and the source address for packets from the host itself.
+     */
     record Hop(IpAddress via, String device, IpAddress source) {
-        /** As ip-route(8) has them. */
+        /**
+         * Returns the next hop in the syntax of ip-route(8).
+         */
         public String words() {
             return "via " + via + " dev " + device + " src " + source;
         }
     }
 
-    /** A way by one of several uplinks. */
+    /**
+     * A route through a specific uplink.
+     */
     record UplinkRoute(Cidr to, int table, Uplink by) implements IpResource {
         @Override
         public String key() {
@@ -174,7 +186,9 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** What comes from the address of an uplink is routed by that one's table. */
+    /**
+     * A routing rule that looks up packets with an uplink's source address in that uplink's table.
+     */
     record SourceRule(IpAddress from, int table, int priority) implements Rule {
         @Override
         public String key() {
@@ -182,7 +196,9 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** All routes of the main table but its default ones. */
+    /**
+     * A routing rule that uses all routes of the main table except its default routes.
+     */
     record SpecificRule(boolean v6, int priority) implements Rule {
         @Override
         public String key() {
@@ -190,7 +206,9 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** Fail closed: where no tunnel leads, the prefix is unreachable (last metric, main table). */
+    /**
+     * A fail-closed route that makes a prefix unreachable unless a tunnel route matches. It is installed in the main table with the highest metric.
+     */
     record Unreachable(Cidr to) implements IpResource {
         @Override
         public String key() {
@@ -198,7 +216,9 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** Service addresses are routed to our own device, so that the host's own packets translate. */
+    /**
+     * A route that sends a service CIDR to Selvedge's own device, so that packets from the host itself reach the service NAT rules.
+     */
     record DeviceRoute(Cidr to, String device) implements IpResource {
         @Override
         public String key() {
@@ -206,7 +226,9 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** The CNI bridge, up, with the gateway of each own pod CIDR and no other address. */
+    /**
+     * The CNI bridge. It is up, and its only addresses are the gateway addresses of the local pod CIDRs.
+     */
     record PodBridge(String name, SortedSet<Cidr> podCidrs) implements IpResource {
         public PodBridge {
             podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));
@@ -219,8 +241,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A pod without a container: a network namespace on the CNI bridge whose kernel answers probes,
-     * so that they take the way of pods' packets. It has {@link Cidr#probe} of each own pod CIDR.
+     * A network namespace on the CNI bridge in which the kernel answers probes, so that probes take the same path as pod traffic. It runs no container and has the {@link Cidr#probe} address of each local pod CIDR.
      */
     record ProbePod(String bridge, SortedSet<Cidr> podCidrs) implements IpResource {
         public ProbePod {
@@ -238,9 +259,7 @@ public sealed interface IpResource extends Resource {
     }
 
     /**
-     * A device between which and others packets are forwarded, whichever way their answers come.
-     * One of ours is up as well, with its MTU, routes and ports. One that is not there yet forwards
-     * all it can: the kernel gives it the settings of the default.
+     * Enables packet forwarding on a device, even if replies arrive on a different device. A device that Selvedge manages must also be up and have its MTU, routes and ports. A device that does not exist yet needs no change, because the kernel will give it the default settings.
      */
     record Forwarder(String device) implements IpResource {
         @Override
@@ -249,7 +268,9 @@ public sealed interface IpResource extends Resource {
         }
     }
 
-    /** A kernel setting, named with dots as sysctl(8) does, below {@code net.}. */
+    /**
+     * A kernel setting under {@code net.}, named in the dotted notation of sysctl(8).
+     */
     record Sysctl(String name, String value) implements IpResource {
         @Override
         public String key() {

@@ -14,10 +14,14 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What Selvedge keeps loaded in the IKE daemon. Security associations are not among it. */
+/**
+ * A key or connection that Selvedge loads into an IKE daemon. Security associations are runtime state and are not planned resources.
+ */
 public sealed interface IpsecResource extends Resource {
 
-    /** The private half of the node's own IKE key, named by its public half. */
+    /**
+     * The node's private IKE key, identified by its public key.
+     */
     record OwnKey(IkeKey publicKey) implements IpsecResource {
         @Override
         public String key() {
@@ -26,19 +30,14 @@ public sealed interface IpsecResource extends Resource {
     }
 
     /**
-     * How to speak IKE with one peer, with one child or two. Its name hashes all of it, so a
-     * changed connection is another connection: added beside the old one, which goes when the new
-     * stands.
-     *
-     * @param localId the IKE identity (FQDN) of this node: its name
-     * @param remoteAddresses where to initiate to, in order; empty: the peer comes to us, from
-     *     anywhere
-     * @param localAddress where to initiate from, or to wait at; null: as the host routes
-     * @param initiator whether this end initiates, and restarts what ends
-     * @param localSelectors each must hold an address of this node (userspace ESP)
-     * @param transit the second child, for what the peer or this node relays; null where the first
-     *     is for that too, or nothing is relayed
-     * @param name in the IKE daemon: the peer's, a hash of both keys, and one of everything
+     * The IKE configuration for one peer, with one or two CHILD_SAs. The name contains a hash of all settings, so any change produces a new connection. The new connection is loaded in addition to the old one, which is removed once the new one is established.
+     * @param localId the IKE identity (FQDN) of this node, which is its name
+     * @param remoteAddresses the addresses to connect to, in order; empty if the peer initiates, from any address
+     * @param localAddress the local address to initiate from or listen on; null to follow the host's routes
+     * @param initiator whether this end initiates the tunnel and re-establishes it when it goes down
+     * @param localSelectors the local traffic selectors; userspace ESP requires each to contain an address of this node
+     * @param transit the selectors of a second CHILD_SA for relayed traffic; null if the first CHILD_SA covers relayed traffic or nothing is relayed
+     * @param name the connection name in the IKE daemon: the peer's name, a hash of both keys, and a hash of all settings
      */
     record Connection(
             String localId,
@@ -60,7 +59,9 @@ public sealed interface IpsecResource extends Resource {
             remoteSelectors = Collections.unmodifiableSortedSet(new TreeSet<>(remoteSelectors));
         }
 
-        /** A connection with one child, named by what it says. */
+        /**
+         * Creates a connection with one CHILD_SA and derives its name from the settings.
+         */
         public Connection(
                 String localId,
                 IkeKey localKey,
@@ -98,12 +99,16 @@ public sealed interface IpsecResource extends Resource {
                                     remoteSelectors));
         }
 
-        /** IKE's port; {@link #NAT_PORT} follows from it for NAT traversal (RFC 7296, 2.23). */
+        /**
+         * The standard IKE port. NAT traversal moves from this port to {@link #NAT_PORT} (RFC 7296, section 2.23).
+         */
         public static final int IKE_PORT = 500;
 
         public static final int NAT_PORT = 4500;
 
-        /** This one, which has none yet, with a second child. */
+        /**
+         * Returns a copy with a transit CHILD_SA, or this connection if the argument is null. This connection must not have a transit CHILD_SA yet.
+         */
         public Connection with(@Nullable Selectors second) {
             if (second == null) {
                 return this;
@@ -123,7 +128,9 @@ public sealed interface IpsecResource extends Resource {
                     renamed(second.local(), second.remote()));
         }
 
-        /** The same by another way. */
+        /**
+         * Returns this connection with the given local and remote addresses, renamed if they differ from the current ones.
+         */
         public Connection between(@Nullable IpAddress from, List<IpAddress> to) {
             return Objects.equals(from, localAddress) && to.equals(remoteAddresses)
                     ? this
@@ -147,7 +154,9 @@ public sealed interface IpsecResource extends Resource {
             return name.substring(0, name.length() - rest.length()) + rest;
         }
 
-        /** The same, begun at another place. */
+        /**
+         * Returns a copy that connects to the given addresses and port.
+         */
         Connection at(List<IpAddress> addresses, int port) {
             return new Connection(
                             localId,
@@ -162,7 +171,9 @@ public sealed interface IpsecResource extends Resource {
                     .with(transit);
         }
 
-        /** The UDP ports that have to answer at {@link #remoteAddresses}. */
+        /**
+         * Returns the UDP ports that must be reachable at {@link #remoteAddresses}.
+         */
         public List<Integer> remotePorts() {
             return remotePort == IKE_PORT ? List.of(IKE_PORT, NAT_PORT) : List.of(remotePort);
         }
@@ -172,41 +183,55 @@ public sealed interface IpsecResource extends Resource {
             return "connection " + name();
         }
 
-        /** The name of its first child: a hash of the traffic selectors. */
+        /**
+         * Returns the name of the first CHILD_SA, which contains a hash of its traffic selectors.
+         */
         public String child() {
             return "net-" + digest(localSelectors, remoteSelectors);
         }
 
-        /** The name of its second. */
+        /**
+         * Returns the name of the transit CHILD_SA.
+         */
         public String transitChild() {
             return "transit-" + digest(name);
         }
 
-        /** Whether a child with these selectors carries all that its first is for. */
+        /**
+         * Returns whether the given traffic selectors are exactly those planned for the first CHILD_SA.
+         */
         public boolean isFor(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
             return local.equals(localSelectors) && remote.equals(remoteSelectors);
         }
 
-        /** The same, or all of one family, as where the peer's machine has no other. */
+        /**
+         * Returns whether the given traffic selectors are those planned for the first CHILD_SA, either completely or narrowed to one IP family because the peer's host supports only that family.
+         */
         public boolean accepts(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
             return isFor(local, remote)
                     || new Selectors(localSelectors, remoteSelectors).accepts(local, remote);
         }
     }
 
-    /** What a child is for: packets from any prefix here to any there, and back (RFC 7296, 2.9). */
+    /**
+     * The traffic selectors of a CHILD_SA. They match packets between any local prefix and any remote prefix, in both directions (RFC 7296, section 2.9).
+     */
     record Selectors(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
         public Selectors {
             local = Collections.unmodifiableSortedSet(new TreeSet<>(local));
             remote = Collections.unmodifiableSortedSet(new TreeSet<>(remote));
         }
 
-        /** Of what both ends have a family in common for: nothing else could pass. */
+        /**
+         * Returns selectors restricted to the IP families that both ends have, because no other traffic could pass.
+         */
         static Selectors meeting(SortedSet<Cidr> local, SortedSet<Cidr> remote) {
             return new Selectors(ofFamilies(local, remote), ofFamilies(remote, local));
         }
 
-        /** Whether a child with these is for the same, or for all of one family of it. */
+        /**
+         * Returns whether the given prefixes equal these selectors, either completely or narrowed to one IP family.
+         */
         public boolean accepts(SortedSet<Cidr> here, SortedSet<Cidr> there) {
             return !here.isEmpty()
                     && here.equals(ofFamilies(local, here))
@@ -220,7 +245,9 @@ public sealed interface IpsecResource extends Resource {
         }
     }
 
-    /** The first 8 bytes, in hex, of the SHA-256 of the parts' texts, each ended by a newline. */
+    /**
+     * Returns the first 8 bytes, in hex, of the SHA-256 hash of the parts' text forms, each followed by a newline.
+     */
     private static String digest(Object... parts) {
         var text = new StringBuilder();
         for (Object part : parts) {

@@ -8,26 +8,34 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 
-/** The prefix at which a network that has IPv6 alone reaches IPv4 (RFC 6052). */
+/**
+ * A NAT64 prefix, through which an IPv6-only network reaches IPv4 addresses (RFC 6052).
+ */
 public record Nat64(Cidr prefix) {
     private static final List<Integer> LENGTHS = List.of(96, 64, 56, 48, 40, 32);
 
-    /** The byte of an address that stays zero. */
+    /**
+     * The index of the address byte that RFC 6052 reserves and requires to be zero.
+     */
     private static final int RESERVED = 8;
 
-    /** What {@code ipv4only.arpa} is (RFC 7050). */
+    /**
+     * The well-known IPv4 addresses of {@code ipv4only.arpa} (RFC 7050).
+     */
     private static final List<IpAddress> KNOWN =
             List.of(IpAddress.parse("192.0.0.170"), IpAddress.parse("192.0.0.171"));
 
     public Nat64 {
         if (!prefix.isV6() || !LENGTHS.contains(prefix.length())) {
             throw new IllegalArgumentException(
-                    "%s is no prefix of NAT64: that is of IPv6, and has one of the lengths %s"
+                    ("invalid NAT64 prefix %s: must be an IPv6 prefix with one of" + " the lengths %s")
                             .formatted(prefix, LENGTHS));
         }
     }
 
-    /** The one by which a DNS64 made these answers for {@code ipv4only.arpa}. */
+    /**
+     * Derives the NAT64 prefix from a DNS64 server's answers for {@code ipv4only.arpa}. Returns empty if no answer embeds a well-known address.
+     */
     public static Optional<Nat64> of(Collection<IpAddress> answers) {
         return answers.stream()
                 .filter(IpAddress::isV6)
@@ -40,7 +48,9 @@ public record Nat64(Cidr prefix) {
                 .findFirst();
     }
 
-    /** Where an address of IPv4 is reached. */
+    /**
+     * Returns the IPv6 address that represents the given IPv4 address under this prefix.
+     */
     public IpAddress embed(IpAddress v4) {
         var bytes = prefix.base().bytes().toArray();
         int at = prefix.length() / Byte.SIZE;

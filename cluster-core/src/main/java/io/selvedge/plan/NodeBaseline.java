@@ -18,8 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node's machine holds whoever its peers are: closed towards all prefixes of the fabric, and
- * open for what the node itself was granted.
+ * The part of a node's plan that does not depend on its peers: fail-closed rules for all prefixes of the fabric, and the addresses, routes and CNI configuration that follow from the node's own grant.
  */
 record NodeBaseline(
         SortedMap<String, Planned<IpResource>> ip,
@@ -91,7 +90,9 @@ record NodeBaseline(
         return all;
     }
 
-    /** What fails closed comes first, and rests on the settings alone. */
+    /**
+     * Adds the basic forwarding and fail-closed resources. They come first and do not require a grant.
+     */
     private static void closed(
             Believed<FabricSettings> settings,
             HostConfig defaults,
@@ -103,8 +104,8 @@ record NodeBaseline(
         var closed = failClosed(settings);
         var says = settings.payload();
         HostConfig.SYSCTLS.forEach(
-                sysctl -> ip.add(new Planned<>(sysctl, new Reason("a node forwards", List.of()))));
-        var forwards = new Reason("pods' packets pass these", List.of());
+                sysctl -> ip.add(new Planned<>(sysctl, new Reason("nodes must forward packets", List.of()))));
+        var forwards = new Reason("pod traffic must be forwarded", List.of());
         var tunnels = defaults.tunnelDevices();
         if (connector && says.ports().workers()) {
             tunnels.addAll(IkeWorker.DEVICES);
@@ -137,10 +138,12 @@ record NodeBaseline(
     }
 
     private static Reason failClosed(Believed<FabricSettings> settings) {
-        return new Reason("fail closed: nothing outside a tunnel", List.of(settings.record()));
+        return new Reason("fail closed: no traffic outside a tunnel", List.of(settings.record()));
     }
 
-    /** Flannel's gateway comes with the first pod, and the host needs it before. */
+    /**
+     * Adds the resources for a node whose pods use another CNI plugin. With Flannel this includes the gateway address, because Flannel creates it only with the first pod and the host needs it earlier.
+     */
     private static void besideAnotherCni(
             Believed<FabricSettings> settings,
             @Nullable Believed<NodeGrant> own,
@@ -154,7 +157,7 @@ record NodeBaseline(
                                     HostConfig.EDGE_TABLE,
                                     HostConfig.EDGE_PRIORITY),
                             failClosed(settings)));
-            // Without an overlay, the cloud's own packets may have to take the default route.
+            // Without an overlay network, traffic within the cloud may need the default route.
             if (own == null
                     || !own.payload().podCidrs().isEmpty()
                     || settings.payload().cloud().pods().stream().noneMatch(cluster::overlaps)) {
@@ -171,7 +174,9 @@ record NodeBaseline(
         }
     }
 
-    /** Where Selvedge attaches the pods, all that concerns pods and services is its own affair. */
+    /**
+     * Adds the fail-closed rules and routes for all pod and service CIDRs. Used on nodes where Selvedge is the CNI plugin and therefore handles all of this traffic.
+     */
     private static void guarded(
             Believed<FabricSettings> settings,
             HostConfig defaults,
@@ -217,7 +222,7 @@ record NodeBaseline(
             ip.add(
                     new Planned<>(
                             new IpResource.Address(server, device),
-                            new Reason("pods ask for names here", List.of())));
+                            new Reason("DNS server address for pods", List.of())));
         }
         var probed =
                 podCidrs.stream()
@@ -239,15 +244,14 @@ record NodeBaseline(
     }
 
     /**
-     * A tunnel whose selectors hold no address of the node cannot be installed, so a connector,
-     * which speaks for all pods, has one of each cluster CIDR: the first, which is no pod's.
+     * Gives a connector an address in each cluster CIDR in which it has no pods. A connector's traffic selectors cover all pods, and a tunnel can be installed only if its selectors contain a local address. The first address of the CIDR is used because no pod has it.
      */
     private static void relaying(
             Believed<FabricSettings> settings,
             Believed<NodeGrant> own,
             HostConfig defaults,
             List<Planned<IpResource>> ip) {
-        var why = new Reason("speaks for all pods", List.of(settings.record(), own.record()));
+        var why = new Reason("a connector relays for all pods", List.of(settings.record(), own.record()));
         for (var cluster : settings.payload().clusterCidrs()) {
             if (own.payload().podCidrs().stream().noneMatch(cluster::contains)) {
                 var address = new IpResource.Address(cluster.base(), defaults.ownDevice());
@@ -257,13 +261,11 @@ record NodeBaseline(
     }
 
     /**
-     * The IKE daemon routes all that a child selects, and one to another connector selects
-     * everything: two would send each other for ever what neither can deliver. So only the routes
-     * of paths lead into tunnels.
+     * Adds rules that bypass the IKE daemon's own routes on a connector with other connectors. The daemon installs a route for every traffic selector, and a tunnel between connectors selects everything, so undeliverable packets would loop between them. With these rules, only Selvedge's path routes lead into tunnels.
      */
     private static void amongOthers(
             Believed<FabricSettings> settings, boolean beside, List<Planned<IpResource>> ip) {
-        var why = new Reason("only paths lead to other connectors", List.of(settings.record()));
+        var why = new Reason("prevents routing loops between connectors", List.of(settings.record()));
         ip.add(
                 new Planned<>(
                         new IpResource.RuleToMain(
@@ -291,7 +293,7 @@ record NodeBaseline(
             Believed<NodeGrant> own,
             HostConfig defaults,
             List<Planned<IpResource>> ip) {
-        var why = new Reason("relay or direct: a path is a route", List.of(own.record()));
+        var why = new Reason("routes select the direct or relayed path", List.of(own.record()));
         ip.add(new Planned<>(byPath(false), why));
         if (settings.payload().hasV6()) {
             ip.add(new Planned<>(byPath(true), why));

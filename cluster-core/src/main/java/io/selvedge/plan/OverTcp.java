@@ -9,23 +9,28 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A plan where UDP does not reach connectors (N17): the IKE daemon speaks to a door on loopback,
- * from which the node takes its datagrams on by TCP.
+ * Rewrites a plan for TCP fallback when UDP to a connector is blocked. The IKE daemon then sends its datagrams to a loopback address, and the node agent forwards them to the connector over TCP.
  */
 public final class OverTcp {
-    /** Of every door. */
+    /**
+     * The UDP port of every loopback endpoint for TCP fallback.
+     */
     public static final int PORT = 4501;
 
     private OverTcp() {}
 
-    /** The door to a connector: 127.45 and the end of its fabric address. */
+    /**
+     * Returns the loopback address for TCP fallback to a connector: 127.45 followed by the last two bytes of the connector's fabric address.
+     */
     public static IpAddress door(PeerPlan connector) {
         var fabric = connector.address().bytes().toArray();
         return IpAddress.of(
                 new byte[] {127, 45, fabric[fabric.length - 2], fabric[fabric.length - 1]});
     }
 
-    /** The plan whose tunnels to these go by TCP, where they offer it; the same one for none. */
+    /**
+     * Returns the plan with the tunnels to the given connectors moved to TCP, if the connectors offer a TCP port. Returns the same plan if no tunnel moves.
+     */
     public static Plan of(Plan plan, Set<Subject> blocked) {
         var moved = new ArrayList<PeerPlan>();
         for (var connector : blocked) {
@@ -39,7 +44,7 @@ public final class OverTcp {
                 moved.add(
                         peer.by(
                                 overUdp.at(List.of(door(peer)), PORT),
-                                "by TCP %d, for UDP does not pass".formatted(port),
+                                "over TCP port %d because UDP is blocked".formatted(port),
                                 peer.detours().insteadOf(overUdp)));
             }
         }

@@ -9,15 +9,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a node means to reach one peer.
- *
- * @param address the peer's fabric address, which probes ask
- * @param pods the addresses that answer as the peer's pods do, one of each family that they have;
- *     none where no pods are reached by this tunnel
- * @param via the path that {@code connection} makes when it stands
- * @param routes what makes packets go by the tunnel while it stands, and carries; empty when only
- *     the relay is left
- * @param connection null when only the relay is left
+ * The planned tunnel and routes from a node to one peer.
+ * @param address the peer's fabric address, to which probes are sent
+ * @param pods the probe addresses in the peer's pod network, one per IP family; empty if no pods are reachable through this tunnel
+ * @param via the kind of path that {@code connection} provides once it is established
+ * @param routes the routes to install while the tunnel is established and healthy; empty if the peer is reachable only through a relay
+ * @param connection the IKE connection; null if the peer is reachable only through a relay
  */
 public record PeerPlan(
         Subject peer,
@@ -35,13 +32,15 @@ public record PeerPlan(
         routes = List.copyOf(routes);
     }
 
-    /** The connection as it goes by UDP, whether or not that passes now. */
+    /**
+     * Returns the regular UDP connection, even while the tunnel uses TCP fallback. Returns null if no tunnel is planned.
+     */
     public @Nullable Connection overUdp() {
         return detours.overUdp() == null ? connection : detours.overUdp();
     }
 
     /**
-     * The same as it would go to a connector's main IKE daemon, which answers wherever any does.
+     * Returns the UDP connection addressed to the connector's main IKE daemon instead of its worker. The main daemon is reachable whenever any worker is. Returns null if no tunnel is planned.
      */
     public @Nullable Connection toMain() {
         var udp = overUdp();
@@ -69,8 +68,7 @@ public record PeerPlan(
     }
 
     /**
-     * Whether this end begins the tunnel at a connector's main IKE daemon, although a worker is
-     * meant for it.
+     * Returns whether this end initiates the tunnel to the connector's main IKE daemon although a worker is assigned to the tunnel.
      */
     public boolean isPastWorker() {
         var udp = overUdp();
@@ -80,35 +78,55 @@ public record PeerPlan(
                 && udp.remotePort() != detours.assigned().worker().port();
     }
 
-    /** What binds the two nodes. */
+    /**
+     * The reason why two nodes are peers.
+     */
     public enum Kind {
-        /** The tunnel between a node and a connector: always there, and the relay. */
+        /**
+         * One of the nodes is a connector. This tunnel is always planned, and it also serves as the relay.
+         */
         CONNECTOR,
-        /** Members of one Community: by relay at once, direct when it stands. */
+        /**
+         * The nodes are members of the same Community. Traffic uses the relay until the direct tunnel is established.
+         */
         COMMUNITY,
-        /** For the control plane alone, between sites that may share no Community. */
+        /**
+         * The nodes exchange only control traffic, between sites that need not share a Community.
+         */
         BACKBONE;
 
-        /** Which tunnels' daemon keeps it. */
+        /**
+         * Returns the IKE daemon that manages tunnels of this kind.
+         */
         public Daemon daemon() {
             return this == CONNECTOR ? Daemon.RELAY : Daemon.DIRECT;
         }
     }
 
-    /** The IKE daemons of a node. */
+    /**
+     * The two IKE daemons of a node.
+     */
     public enum Daemon {
-        /** Of the tunnels between nodes and connectors. */
+        /**
+         * Manages the tunnels between nodes and connectors.
+         */
         RELAY,
-        /** Of the tunnels that spare the relay, and carry once probes were answered. */
+        /**
+         * Manages the direct tunnels that bypass the relay. Traffic uses such a tunnel only after it has answered probes.
+         */
         DIRECT
     }
 
-    /** Which daemon keeps the tunnel to this peer. */
+    /**
+     * Returns the IKE daemon that manages the tunnel to this peer.
+     */
     public Daemon daemon() {
         return kind.daemon();
     }
 
-    /** How packets go. */
+    /**
+     * The kind of path to a peer: over the site's LAN, directly between sites, or through a relay.
+     */
     public enum Via {
         LAN,
         DIRECT,

@@ -9,9 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What makes two nodes peers.
- *
- * @param community the first, by name, that both are members of; null for other kinds
+ * The relationship that makes two nodes peers.
+ * @param community the alphabetically first Community that both nodes are members of; null for other kinds of peering
  */
 record Peering(Kind kind, @Nullable Believed<Community> community) {
     static final Peering CONNECTOR = new Peering(Kind.CONNECTOR, null);
@@ -25,10 +24,12 @@ record Peering(Kind kind, @Nullable Believed<Community> community) {
         if (community != null) {
             return "community " + community.payload().name();
         }
-        return kind == Kind.CONNECTOR ? "every node holds a connector" : "control backbone";
+        return kind == Kind.CONNECTOR ? "every node peers with the connectors" : "control backbone";
     }
 
-    /** The records that say so, beside the grants of both nodes. */
+    /**
+     * Returns the records that establish this peering, apart from the grants of the two nodes.
+     */
     List<String> records() {
         return community == null ? List.of() : List.of(community.record());
     }

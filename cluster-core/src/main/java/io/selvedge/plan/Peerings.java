@@ -13,7 +13,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Whom a node means to reach, and why: the answers of one view. */
+/**
+ * Determines from one view which nodes are peers of the local node, and why.
+ */
 final class Peerings {
     private final Subject self;
     private final NodeGrant own;
@@ -33,7 +35,9 @@ final class Peerings {
         return isConnector(self);
     }
 
-    /** Nodes among which are all that this one has bonds with. */
+    /**
+     * Returns a superset of the local node's peers.
+     */
     Set<Subject> candidates() {
         if (isConnector()) {
             return view.grants().keySet();
@@ -46,7 +50,9 @@ final class Peerings {
         return candidates;
     }
 
-    /** The bond with another node; null when there is none. */
+    /**
+     * Returns the peering with another node, or null if that node is not a peer.
+     */
     @Nullable Peering with(Subject node) {
         if (node.equals(self)) {
             return null;
@@ -68,8 +74,7 @@ final class Peerings {
     }
 
     /**
-     * Whether these changes may bind this node to others than those they are of. Settings and the
-     * own grant have to be the same as before.
+     * Returns whether the changes can affect peerings with nodes whose own grants did not change. Assumes that the settings and the local node's grant are unchanged.
      */
     boolean mayChangeBy(Changes changes) {
         return !Collections.disjoint(changes.communities().keySet(), own.communities())
@@ -83,7 +88,9 @@ final class Peerings {
                 && settings.connectors().containsKey(node);
     }
 
-    /** The packets of its pods go by the connector, whatever Community names it. */
+    /**
+     * Returns whether the node's pods use another CNI plugin. Their traffic always goes through a connector, regardless of Community membership.
+     */
     private boolean isOfAnotherCni(Subject node) {
         var grant = view.grant(node);
         return grant != null && settings.cloud().attaches(grant.payload());

@@ -22,8 +22,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The peers of one node as they stand, and the connections to them. A peer is planned anew when
- * what its plan rests on is new; the maps are replaced, never changed, so that plans may hold them.
+ * Incrementally maintains the plans for a node's peers and the IKE connections to them. A peer is replanned only when its inputs change. The returned maps are replaced rather than modified, so plans can share them.
  */
 final class Peers {
     private final Subject self;
@@ -40,11 +39,15 @@ final class Peers {
         this.defaults = defaults;
     }
 
-    /** All that the plan of one peer rests on. */
+    /**
+     * All inputs on which the plan for one peer depends.
+     */
     private record Basis(
             Peering bond, TunnelEnd here, TunnelEnd there, Believed<FabricSettings> settings) {}
 
-    /** A connection that is planned, by its key. */
+    /**
+     * A planned IKE connection with its resource key.
+     */
     private record Link(String key, Planned<IpsecResource> connection) {
         static @Nullable Link of(PeerPlan plan) {
             var connection = plan.connection();
@@ -54,13 +57,17 @@ final class Peers {
         }
     }
 
-    /** A planned peer, and what that rests on. */
+    /**
+     * The cached plan for a peer, with the inputs from which it was computed.
+     */
     private record Standing(Basis basis, PeerPlan plan, @Nullable Link link) {
         static Standing of(Basis basis, PeerPlan plan) {
             return new Standing(basis, plan, Link.of(plan));
         }
 
-        /** The same plan, which rests on something else now. */
+        /**
+         * Returns the same plan with new inputs, for when they did not change the result.
+         */
         Standing on(Basis other) {
             return new Standing(other, plan, link);
         }
@@ -177,14 +184,16 @@ final class Peers {
     private static SortedMap<String, Planned<IpsecResource>> withKey(
             SortedMap<String, Planned<IpsecResource>> resources, Believed<NodeGrant> own) {
         var key = new OwnKey(own.payload().ikeKey());
-        var why = new Reason("proves this node in IKE", List.of(own.record()));
+        var why = new Reason("authenticates this node in IKE", List.of(own.record()));
         var next = new TreeMap<>(resources);
         next.values().removeIf(planned -> planned.resource() instanceof OwnKey);
         next.put(key.key(), new Planned<>(key, why));
         return next;
     }
 
-    /** Connections of one daemon, no two of which have one key: they name the keys of peers. */
+    /**
+     * Returns a daemon's resources with the old connections replaced by the new ones. Resource keys never collide, because they contain a hash of the peer's IKE key.
+     */
     private SortedMap<String, Planned<IpsecResource>> exchanged(
             Daemon daemon,
             Collection<@Nullable Standing> before,

@@ -12,13 +12,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one node's machine should hold, by resource key, each with its reason; and the peers it
- * means to reach. Equal views give equal plans.
- *
- * @param ownAddress the node's own fabric address; null while it has no grant
- * @param relay for the IKE daemon of the tunnels to connectors
- * @param direct for the IKE daemon of the tunnels that spare the relay
- * @param peers by subject
+ * The desired state of one node: all resources that its host should have, each with a reason and indexed by resource key, and the peers that the node should reach. Equal views give equal plans.
+ * @param ownAddress the node's fabric address; null while the node has no grant
+ * @param relay the resources of the IKE daemon for tunnels to connectors
+ * @param direct the resources of the IKE daemon for direct tunnels
+ * @param peers the plan for each peer, by subject
  */
 public record Plan(
         Subject self,
@@ -39,7 +37,9 @@ public record Plan(
         peers = Collections.unmodifiableSortedMap(peers);
     }
 
-    /** Whether a machine that holds the other holds this one, for whatever reasons. */
+    /**
+     * Returns whether both plans require the same resources on the host, ignoring the reasons.
+     */
     public boolean asksTheSameAs(Plan other) {
         return ip.keySet().equals(other.ip.keySet())
                 && filter.keySet().equals(other.filter.keySet())
@@ -49,7 +49,9 @@ public record Plan(
                 && cloud.equals(other.cloud);
     }
 
-    /** With the same tunnels. */
+    /**
+     * Returns a copy with different IP resources, filter resources and cloud plan, and the same tunnels.
+     */
     Plan with(
             SortedMap<String, Planned<IpResource>> otherIp,
             SortedMap<String, Planned<FilterResource>> otherFilter,
@@ -58,7 +60,9 @@ public record Plan(
                 self, ownAddress, otherIp, otherFilter, cni, relay, direct, peers, otherCloud);
     }
 
-    /** With other tunnels to some of its connectors; itself for none. */
+    /**
+     * Returns a copy in which the given peer plans replace the tunnels to their connectors. Returns this plan if the collection is empty.
+     */
     Plan withConnectors(Collection<PeerPlan> moved) {
         if (moved.isEmpty()) {
             return this;
@@ -74,7 +78,9 @@ public record Plan(
         return new Plan(self, ownAddress, ip, filter, cni, otherRelay, direct, otherPeers, cloud);
     }
 
-    /** Resources by key; where two rules plan the same, the first rule gives the reason. */
+    /**
+     * Indexes resources by key. If two rules plan the same resource, the reason of the first rule is used.
+     */
     static <R extends Resource> SortedMap<String, Planned<R>> byKey(
             Collection<Planned<R>> resources) {
         var map = new TreeMap<String, Planned<R>>();

@@ -2,5 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.plan;
 
-/** A resource that the machine should hold, and why. */
+/**
+ * A resource that the host should have, with the reason why it is planned.
+ */
 public record Planned<R extends Resource>(R resource, Reason reason) {}

@@ -6,15 +6,13 @@ import io.selvedge.model.Subject;
 import io.selvedge.replication.trust.View;
 
 /**
- * From what a node believes to its plan. Total and deterministic; the plans of two nodes with equal
- * views mirror each other: the same pairs, opposite selectors, one initiator.
+ * Computes a node's plan (its desired state) from its view. The function is deterministic and defined for every view. Two nodes with equal views get matching plans: the same allowed pairs, opposite traffic selectors, and exactly one initiator per tunnel.
  */
 public final class Planner {
     private Planner() {}
 
     /**
-     * Plans for {@code self}. Without settings nothing is planned; without a believed grant the
-     * node is closed: nothing passes, no tunnel is left.
+     * Returns the plan for the node {@code self}. The plan is empty if the view has no fabric settings. If the node has no trusted grant, the plan fails closed: it has no tunnels and allows no fabric traffic.
      */
     public static Plan plan(Subject self, View view, HostConfig defaults) {
         return new IncrementalPlanner(self, defaults).next(view);

@@ -21,13 +21,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The filter of one node as it stands: its ground, and the pairs of prefixes that may talk. Only
- * pairs with a prefix whose owner, or owner's Community, changed are decided anew. The map is
- * replaced, never changed, so that plans may hold it.
- *
- * <p>A connector holds the pairs of the whole fabric, so of a Community of m nodes m(m-1): that
- * square, at about 200 bytes a pair, is what limits the size of a Community. All else grows with
- * the nodes.
+ * Incrementally maintains the packet filter of a node's plan: the baseline rules and the allowed pairs of pod CIDRs. A pair is recomputed only if the grant or a Community of one of its nodes changed. The map is replaced rather than modified, so plans can share it.
+ * <p>A connector stores the pairs of the whole fabric, which is m(m-1) pairs for a Community of m nodes. At about 200 bytes per pair, this quadratic growth limits the size of a Community. Everything else grows linearly with the number of nodes.
  */
 final class PrefixPairs {
     private final Subject self;
@@ -53,7 +48,8 @@ final class PrefixPairs {
     }
 
     /**
-     * @param beside whether another CNI attaches the pods, which are then in no pair
+     * Updates the filter for the given changes.
+     * @param otherCni whether the local pods use another CNI plugin, in which case they are not part of any pair
      */
     void update(View view, NodeGrant own, boolean beside, NodeBaseline ground, Changes changes) {
         changes.grants().forEach(this::note);
@@ -89,7 +85,9 @@ final class PrefixPairs {
         }
     }
 
-    /** The nodes whose pairs may be others than before, or have another reason. */
+    /**
+     * Returns the nodes whose pairs, or the reasons for those pairs, may have changed.
+     */
     private static SortedSet<Subject> touched(Changes changes) {
         var touched = new TreeSet<>(changes.grants().keySet());
         changes.communities()
@@ -101,7 +99,9 @@ final class PrefixPairs {
         return touched;
     }
 
-    /** The prefixes of touched nodes; no two nodes of a view share one. */
+    /**
+     * Returns the old and new pod CIDRs of the touched nodes. No two nodes in a view share a CIDR.
+     */
     private static SortedSet<Cidr> stale(View view, Changes changes, Set<Subject> touched) {
         var stale = new TreeSet<Cidr>();
         touched.forEach(node -> stale.addAll(pods(view.grant(node))));
@@ -111,7 +111,8 @@ final class PrefixPairs {
 
     private static void removePairs(
             NavigableMap<String, Planned<FilterResource>> filter, Cidr cidr) {
-        // Invariant: a pair stands in both directions or not at all, and '!' follows ' '.
+        // Invariant: a pair exists in both directions or not at all. The key range below works
+        // because '!' directly follows ' ' in ASCII.
         var first = Pair.key(cidr.toString(), "");
         var range = filter.subMap(first, first.substring(0, first.length() - 1) + "!");
         var back = new ArrayList<String>(range.size());

@@ -5,8 +5,9 @@ package io.selvedge.plan;
 import java.util.List;
 
 /**
- * Why something is planned: the rule, in words, and the records it rests on, each as {@code type
- * subject@version}.
+ * The reason why a resource or peer is planned.
+ * @param rule a description of the planning rule for the operator
+ * @param records the signed records on which the decision is based, each as {@code type subject@version}
  */
 public record Reason(String rule, List<String> records) {
     public Reason {

@@ -3,8 +3,7 @@
 package io.selvedge.plan;
 
 /**
- * One thing that a driver keeps on the machine. Its key says everything that matters about it, in
- * words a person can read: equal keys, equal things.
+ * An item of host configuration that a driver manages, such as a route, a filter rule or an IKE connection. Its key is a human-readable description of all relevant properties, so two resources with equal keys are equivalent.
  */
 public interface Resource {
     String key();

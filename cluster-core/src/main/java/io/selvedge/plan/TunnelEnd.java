@@ -16,8 +16,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end of a tunnel to be: a node, and all that is believed of it. Two equal ends on both sides
- * give an equal tunnel.
+ * One end of a planned tunnel: a node and the trusted records about it. The same two ends always give the same tunnel.
  */
 record TunnelEnd(
         Subject node,
@@ -26,7 +25,9 @@ record TunnelEnd(
         @Nullable Believed<Observation> observation,
         @Nullable Believed<NatMapping> mapping,
         List<Subject> connectors) {
-    /** An end that somebody may look for anywhere. */
+    /**
+     * Returns the tunnel end with the node's endpoint, observed address and NAT mapping, which are needed to find a direct path.
+     */
     static TunnelEnd of(View view, Subject node) {
         return new TunnelEnd(
                 node,
@@ -37,7 +38,9 @@ record TunnelEnd(
                 List.of());
     }
 
-    /** An end whose whereabouts do not matter, because the settings name the way. */
+    /**
+     * Returns the tunnel end without address records. Tunnels to connectors do not need them, because the fabric settings contain the connector addresses.
+     */
     static TunnelEnd granted(View view, Subject node) {
         return new TunnelEnd(node, grantOf(view, node), null, null, null, view.connectorsOf(node));
     }
@@ -46,14 +49,18 @@ record TunnelEnd(
         return grant.payload();
     }
 
-    /** Where its pods are, and the node itself. */
+    /**
+     * Returns the node's pod CIDRs and its fabric address.
+     */
     SortedSet<Cidr> prefixes() {
         var prefixes = new TreeSet<>(says().podCidrs());
         prefixes.addAll(address());
         return prefixes;
     }
 
-    /** The node itself, without its pods. */
+    /**
+     * Returns a set that contains only the node's fabric address, as a host prefix.
+     */
     SortedSet<Cidr> address() {
         var address = new TreeSet<Cidr>();
         address.add(says().fabricAddress().asCidr());
@@ -63,7 +70,7 @@ record TunnelEnd(
     private static Believed<NodeGrant> grantOf(View view, Subject node) {
         var grant = view.grant(node);
         if (grant == null) {
-            throw new IllegalStateException("planned a peer without a grant: " + node);
+            throw new IllegalStateException("cannot plan a tunnel for " + node + ": the node has no grant");
         }
         return grant;
     }

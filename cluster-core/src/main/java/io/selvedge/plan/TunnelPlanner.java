@@ -21,8 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tunnel between two nodes, seen from one of them. A function of its arguments; with the ends
- * exchanged it gives the mirror image.
+ * Plans the tunnel between two nodes from the perspective of one of them. The result depends only on the arguments, and swapping the two ends gives the matching plan for the other node.
  */
 record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
     PeerPlan plan(Peering bond, TunnelEnd here, TunnelEnd there) {
@@ -34,9 +33,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
     }
 
     /**
-     * One end of the tunnel between a connector and another node, which initiates. Where there are
-     * several, its first child is for the two alone, so that each connector can be probed, and what
-     * is relayed takes a second (N7).
+     * Plans one end of the tunnel between a connector and another node, which is the initiator. With several connectors, the first CHILD_SA covers only the two nodes, so that each connector can be probed separately, and relayed traffic uses a second CHILD_SA.
      */
     private PeerPlan viaConnector(Peering bond, TunnelEnd here, TunnelEnd there) {
         var fabric = settings.payload();
@@ -113,7 +110,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
         if (path == null) {
             var reason =
                     new Reason(
-                            bond.rule() + "; no direct way known, so by relay",
+                            bond.rule() + "; relayed because no direct path is known",
                             List.copyOf(records));
             return peer(
                     bond.kind(),
@@ -150,7 +147,9 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
                         false, punch, 0, null, transit != null && there.says().isRelay(), byEdge));
     }
 
-    /** What one of two edges relays for the other; null where neither does, or both. */
+    /**
+     * Returns the traffic selectors for the traffic that one of two edges relays for the other, or null unless exactly one of them is a relay.
+     */
     private @Nullable Selectors relayed(TunnelEnd here, TunnelEnd there) {
         if (here.says().isRelay() == there.says().isRelay()) {
             return null;
@@ -161,8 +160,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
     }
 
     /**
-     * The prefixes of the fabric in which an edge has an address: for others it could hold no
-     * child.
+     * Returns the fabric prefixes in which a relay edge has an address. The edge cannot install a CHILD_SA for any other prefix.
      */
     private SortedSet<Cidr> around(TunnelEnd relay) {
         var around = new TreeSet<>(settings.payload().clusterCidrs());
@@ -171,7 +169,9 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
         return around;
     }
 
-    /** Where a tunnel is begun; without addresses at the end that waits for it. */
+    /**
+     * The remote addresses and port of a tunnel. The address list is empty on the responder.
+     */
     private record Place(List<IpAddress> addresses, int port, boolean initiator) {}
 
     private static Connection connection(
@@ -224,8 +224,7 @@ record TunnelPlanner(Believed<FabricSettings> settings, HostConfig defaults) {
     }
 
     /**
-     * To pods from an own pod address, so that the host reaches them; without pods of that family,
-     * a connector has an address of each cluster CIDR. Else between fabric addresses.
+     * Returns the source address for a route. Routes to pods use a local pod gateway address, so that the host itself can reach those pods. A connector without pods of that IP family uses its address in the cluster CIDR. All other routes use the fabric address.
      */
     private IpAddress source(TunnelEnd here, Cidr remote) {
         var fabric = settings.payload().fabricCidr();

@@ -6,13 +6,14 @@ import io.selvedge.model.IpAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A default route of the host: one way out, of one family.
- *
- * @param address the host's own on that device
- * @param router null on a link from point to point
+ * A default route of the host for one IP family.
+ * @param address the host's address on the device
+ * @param router the next hop; null on a point-to-point link
  */
 public record Uplink(String device, IpAddress address, @Nullable IpAddress router) {
-    /** As ip-route(8) has them. */
+    /**
+     * Returns the route's next hop, device and source address in the syntax of ip-route(8).
+     */
     public String words() {
         return (router == null ? "" : "via " + router + " ") + "dev " + device + " src " + address;
     }

@@ -15,15 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * By which of its uplinks a node's tunnels leave the site (N10, O9). Another one makes them other
- * connections, which stand and are proven before the former end.
- *
- * @param taken the one that is chosen; then one of the other family, for peers that lack this one
- * @param managed those that the node's settings name: what comes from the address of one goes by it
- * @param nat64 null where there is none
- * @param spent whether none may be taken, for all have used up their budgets
- * @param barred the addresses of those that have: no tunnel stays there, with a successor or
- *     without
+ * The selection of uplinks through which a node's tunnels leave the site. Selecting another uplink produces new IKE connections, which are established and verified before the old ones are removed.
+ * @param selected the selected uplink, optionally followed by one of the other IP family for peers that lack the first family
+ * @param managed the uplinks listed in the node's settings; packets with the source address of such an uplink are routed through it
+ * @param nat64 the NAT64 prefix; null if there is none
+ * @param exhausted whether no uplink may be used, because all have exhausted their data budgets
+ * @param barred the addresses of the uplinks that have exhausted their budgets; tunnels on them are removed even if there is no replacement
  */
 public record UplinkChoice(
         List<Uplink> taken,
@@ -31,11 +28,15 @@ public record UplinkChoice(
         @Nullable Nat64 nat64,
         boolean spent,
         List<IpAddress> barred) {
-    /** The host's routes decide. */
+    /**
+     * The choice that selects no uplink, so that tunnels follow the host's routes.
+     */
     public static final UplinkChoice PLAIN =
             new UplinkChoice(List.of(), List.of(), null, false, List.of());
 
-    /** Just before the main table, of which all but the default routes still go first. */
+    /**
+     * The priority of the first uplink routing rule, just before the main table's rule. The non-default routes of the main table still take precedence.
+     */
     private static final int PRIORITY = 32_000;
 
     public UplinkChoice {
@@ -44,7 +45,9 @@ public record UplinkChoice(
         barred = List.copyOf(barred);
     }
 
-    /** The one of a peer's addresses that is reached by an uplink; null for none. */
+    /**
+     * Returns the first of a peer's addresses that is reachable through the uplink, translated by NAT64 if necessary, or null if there is none.
+     */
     public static @Nullable IpAddress reached(
             List<IpAddress> addresses, Uplink by, @Nullable Nat64 nat64) {
         boolean v6 = by.address().isV6();
@@ -58,7 +61,9 @@ public record UplinkChoice(
                 .orElse(null);
     }
 
-    /** The plan that goes this way; the same one where the host's routes lead there anyway. */
+    /**
+     * Returns the plan with its tunnels moved to the selected uplinks. Returns the same plan if the host's routes already give that result.
+     */
     public Plan of(Plan plan, HostNetwork host) {
         var moved =
                 plan.peers().values().stream()
@@ -79,7 +84,8 @@ public record UplinkChoice(
             var daemon = peer.daemon() == PeerPlan.Daemon.RELAY ? relay : direct;
             var former = peer.connection() == null ? null : daemon.remove(peer.connection().key());
             var connection = steered(peer);
-            // What no uplink that is taken reaches, the host would route by a barred one.
+            // If no selected uplink reaches the peer, the host would route it through a barred
+            // uplink.
             if (spent
                     || (!barred.isEmpty()
                             && connection != null
@@ -91,7 +97,7 @@ public record UplinkChoice(
                 lead(peer, connection, ip);
             }
         }
-        rules().forEach(each -> put(each, "the node's settings name its uplinks", ip));
+        rules().forEach(each -> put(each, "uplinks are listed in the node's settings", ip));
         return new Plan(
                 plan.self(),
                 plan.ownAddress(),
@@ -104,7 +110,9 @@ public record UplinkChoice(
                 plan.cloud());
     }
 
-    /** Whether a default route leads to it, as far as this end knows. */
+    /**
+     * Returns whether traffic to the peer uses a default route, as far as the local node can determine.
+     */
     public static boolean leaves(PeerPlan peer, HostNetwork host) {
         var connection = peer.overUdp();
         return peer.via() != PeerPlan.Via.LAN
@@ -133,7 +141,7 @@ public record UplinkChoice(
     }
 
     /**
-     * Knocks, STUN, punches and TCP come from no address of their own: a route brings them along.
+     * Adds routes to the peer's addresses through the selected uplinks. IKE probes, STUN, hole punching and TCP fallback do not bind to a source address, so they need these routes.
      */
     private void lead(PeerPlan peer, Connection connection, Map<String, Planned<IpResource>> ip) {
         var punch = peer.detours().punch();
@@ -150,7 +158,7 @@ public record UplinkChoice(
                                                         to.asCidr(),
                                                         HostConfig.UPLINK_TABLE,
                                                         uplink),
-                                                "tunnels go by " + uplink.device(),
+                                                "tunnels use the uplink " + uplink.device(),
                                                 ip)));
     }
 

@@ -15,24 +15,29 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The last view looked at, kept to find what a newer one changes. */
+/**
+ * Remembers the previous view in order to compute the changes in each new view.
+ */
 final class ViewDiff {
     private @Nullable View last;
 
-    /** A payload before and after; null where it was, or is, not believed. */
+    /**
+     * A record's payload before and after a change. A side is null if that view has no trusted record.
+     */
     record Change<P extends Payload>(@Nullable Believed<P> before, @Nullable Believed<P> after) {}
 
     /**
-     * What two views differ in.
-     *
-     * @param sighted the nodes that are believed elsewhere
+     * The differences between two views.
+     * @param relocated the nodes whose endpoint information changed
      */
     record Changes(
             SortedMap<Subject, Change<NodeGrant>> grants,
             SortedMap<String, Change<Community>> communities,
             SortedSet<Subject> sighted) {}
 
-    /** What is different in {@code view}, which is known from now on. */
+    /**
+     * Returns the changes since the previous view, and remembers {@code view} for the next call.
+     */
     Changes learn(View view) {
         var before = last;
         last = view;

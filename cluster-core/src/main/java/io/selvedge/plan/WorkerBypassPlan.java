@@ -7,13 +7,14 @@ import java.util.ArrayList;
 import java.util.Set;
 
 /**
- * A plan where the {@link IkeWorker}s of some connectors are out of reach: tunnels go to their main
- * daemons.
+ * Rewrites a plan so that tunnels go to a connector's main IKE daemon when the assigned {@link IkeWorker} is unreachable.
  */
 public final class WorkerBypassPlan {
     private WorkerBypassPlan() {}
 
-    /** The same plan for none. */
+    /**
+     * Returns the plan with the workers of the given connectors bypassed, or the same plan if no tunnel is affected.
+     */
     public static Plan of(Plan plan, Set<Subject> connectors) {
         var moved = new ArrayList<PeerPlan>();
         for (var connector : connectors) {
@@ -24,7 +25,7 @@ public final class WorkerBypassPlan {
                 moved.add(
                         peer.by(
                                 connection,
-                                "to its main IKE daemon, for UDP %d does not pass"
+                                ("using the main IKE daemon because UDP port %d is" + " unreachable")
                                         .formatted(assigned.worker().port()),
                                 peer.detours()));
             }

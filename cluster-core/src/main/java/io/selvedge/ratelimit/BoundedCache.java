@@ -7,7 +7,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A bounded number of values that were computed or asked for lately. Owned by one thread. */
+/**
+ * A cache with a maximum number of entries that evicts the least recently used entry. Not thread-safe.
+ */
 public final class BoundedCache<K, V> {
     private final int max;
     private final LinkedHashMap<K, V> values = new LinkedHashMap<>(16, 0.75f, true);

@@ -10,12 +10,13 @@ package io.selvedge.ratelimit;
  * @param rate the records that are accepted; a record that replaces another record costs two tokens
  */
 public record Quota(int recordsMax, long bytesMax, Rate rate) {
-    /** A writer of whom nothing is known: room for a grant's worth of records, no more. */
+    /**
+     * The quota for an unknown writer, just large enough for the records that accompany a grant.
+     */
     public static final Quota STRANGER = new Quota(16, 64 << 10, new Rate(4, 1, 200));
 
     /**
-     * Each of its records has all who keep it plan anew; of those that come too fast, a later
-     * comparison brings the last.
+     * The quota for an edge or cloud agent. The rate is low because each record makes all subscribers recompute their plans. If updates arrive too fast, anti-entropy later fetches the latest version.
      */
     public static final Quota NODE = new Quota(128, 1 << 20, new Rate(4, 1, 32));
 
@@ -24,20 +25,19 @@ public record Quota(int recordsMax, long bytesMax, Rate rate) {
 
     public Quota {
         if (recordsMax <= 0 || bytesMax <= 0 || rate.tokens() <= 0 || rate.burst() <= 0) {
-            throw new IllegalArgumentException("a quota is above zero");
+            throw new IllegalArgumentException("all quota limits must be positive");
         }
     }
 
     /**
-     * A hub, which observes each of so many nodes: several times at once, and then twice a minute.
+     * Returns the quota for a cloud node that publishes observations about {@code nodes} nodes: a burst of several records per node, and then about two updates per node and minute.
      */
     public static Quota ofHub(int nodes) {
         return new Quota(100_000, 64 << 20, new Rate(16 + nodes / 16, 1, 64 + 8 * nodes));
     }
 
     /**
-     * What a hub takes of a connector, which tells its edges itself: each node four times at once,
-     * and then every few minutes.
+     * Returns the quota that a cloud node applies to a connector: a burst of four updates per node, and then one every few minutes. The rate can be low because a connector sends records to its edges directly.
      */
     public static Quota betweenHubs(int nodes) {
         var hub = ofHub(nodes);

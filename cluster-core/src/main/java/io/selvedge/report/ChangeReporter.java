@@ -23,13 +23,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a node's plans and paths with those it saw before, and says what there is to report. Of
- * the peers of the first plan it waits for the first look: what stands then may have stood before
- * the process did, and is reported as found; what a former process gave up without a word, the
- * inventory of that plan lacks. Owned by one thread.
+ * Generates reports for the authority by comparing a node's plans and paths with the previous ones.
+ * <p>The peers of the first plan are reported only after their paths have been observed. Their tunnels may be older than this process, so they are reported "as found". Tunnels that a previous process removed without a report are detectable by their absence from the first plan's peer inventory.
+ * <p>Not thread-safe.
  */
 public final class ChangeReporter {
-    /** About; the smallest outbox has room for them. */
+    /**
+     * The approximate number of reports per batch when the full state is reported again. A batch fits into the smallest outbox.
+     */
     static final int RETOLD_AT_ONCE = 32;
 
     private @Nullable Plan plan;
@@ -41,12 +42,16 @@ public final class ChangeReporter {
     private final Map<Subject, Carriage> carriages = new TreeMap<>();
     private final Set<Subject> unseen = new HashSet<>();
 
-    /** How a peer is reached, as far as a change of it is worth a report. */
+    /**
+     * The properties of the path to a peer whose changes are reported.
+     */
     private record Carriage(Way way, Set<Long> children, Set<String> ends) {
         static final Carriage NONE = new Carriage(Way.NONE, Set.of(), Set.of());
     }
 
-    /** An authority in another epoch may have lost what it was told. */
+    /**
+     * Records the authority's current epoch. If the epoch changed, the authority may have lost earlier reports, so this method starts to report the full state again.
+     */
     public List<Report> heardIn(long next) {
         boolean same = epoch == next;
         epoch = next;
@@ -54,10 +59,8 @@ public final class ChangeReporter {
     }
 
     /**
-     * What to report when the outbox has room. After a loss that is all that stands, some at a
-     * time, lest that be lost for the same reason; one more loss waits until all had their turn.
-     *
-     * @param whole whether nothing was lost since the last time
+     * Returns the reports to add now that the outbox has room. After reports were lost, the full state is reported again in small batches, so that it does not overflow the outbox. If more reports are lost meanwhile, the next round starts after the current one has covered all peers.
+     * @param lossless whether no report was lost since the previous call
      */
     public List<Report> delivered(boolean whole) {
         if (plan == null) {
@@ -84,7 +87,9 @@ public final class ChangeReporter {
         return reports;
     }
 
-    /** What another plan changes; nothing when it is equal to the last. */
+    /**
+     * Returns the reports for a new plan, or an empty list if it equals the previous plan.
+     */
     public List<Report> planned(Plan next) {
         var before = plan;
         if (next.equals(before)) {
@@ -116,24 +121,23 @@ public final class ChangeReporter {
                 unseen.remove(peer);
 
                 reports.add(
-                        tunnel(peer, Stage.REMOVED, Way.NONE, cause("planned no more", planned)));
+                        tunnel(peer, Stage.REMOVED, Way.NONE, cause("no longer planned", planned)));
             }
         });
         return reports;
     }
 
-    /** Which paths by a relay, known by since when they are taken, were seen to carry. */
+    /**
+     * Records the relayed paths that probes have verified. Each path is identified by its peer and the time at which it was selected.
+     */
     public void proven(Map<Subject, Long> paths) {
         proven = paths;
     }
 
     /**
-     * What became of the paths since the last look.
-     *
-     * @param held the plan that the machine still holds, which may be older than the last one: of a
-     *     peer that was given up since there is nothing more to tell
-     * @param dead whether no probe of a peer is answered: a relay that stands says nothing of what
-     *     is behind it
+     * Returns the reports for path changes since the previous observation.
+     * @param applied the plan that is applied to the host, which may be older than the latest plan; peers that have since been removed are not reported
+     * @param isDown tests whether a peer answers no probes, because an established tunnel to the relay does not show that the peer behind it is reachable
      */
     public List<Report> seen(
             Plan held,
@@ -154,7 +158,7 @@ public final class ChangeReporter {
                     && !Objects.equals(proven.get(peer.peer()), path.sinceMillis())) {
                 continue;
             }
-            // A connection that succeeds another has no ends while the former still carries.
+            // A replacement connection has no endpoints yet while the previous one is still in use.
             var ends = ends(peer, observed);
             var now =
                     new Carriage(
@@ -177,7 +181,9 @@ public final class ChangeReporter {
         return reports;
     }
 
-    /** How a tunnel stands, for one who may know that already. */
+    /**
+     * Returns a report of a tunnel's current state, marked "as found" because the authority may already know it.
+     */
     private Report found(PeerPlan peer) {
         var now = carriages.getOrDefault(peer.peer(), Carriage.NONE);
         var stage = Objects.requireNonNullElse(stage(Carriage.NONE, now), Stage.PLANNED);
@@ -208,12 +214,12 @@ public final class ChangeReporter {
 
     private static String rule(Way before, Way now, Stage stage) {
         return switch (stage) {
-            case ESTABLISHED -> "the tunnel's own path carries";
-            case RELAYED -> isOwn(before) ? "the direct path was left" : "the relay carries";
-            case LOST, PLANNED -> "nothing carries";
-            case MOVED -> before == now ? "from another address" : "by another path";
-            case REKEYED -> "new keys";
-            case REFUSED, REMOVED -> throw new AssertionError("is not seen by looking");
+            case ESTABLISHED -> "the direct path is healthy";
+            case RELAYED -> isOwn(before) ? "fell back from the direct path" : "the relayed path is healthy";
+            case LOST, PLANNED -> "no path is healthy";
+            case MOVED -> before == now ? "the endpoint address changed" : "the path changed";
+            case REKEYED -> "rekeyed";
+            case REFUSED, REMOVED -> throw new AssertionError("this stage cannot result from observing a path");
         };
     }
 

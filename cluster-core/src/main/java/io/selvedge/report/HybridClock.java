@@ -7,16 +7,19 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * A hybrid logical clock (Kulkarni et al., 2014): follows the wall clock, never runs back, and
- * comes later than whatever it has heard of. Owned by one thread.
+ * A hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock, never goes backwards, and stays ahead of every timestamp that it has accepted. Not thread-safe.
  */
 public final class HybridClock {
-    /** How far ahead of the own clock others may be, and still be followed. */
+    /**
+     * The maximum time by which an untrusted timestamp may be ahead of the local wall clock and still be accepted.
+     */
     public static final Duration AHEAD_MAX = Duration.ofMinutes(1);
 
     private Hlc last;
 
-    /** Goes on behind a moment of an earlier life. */
+    /**
+     * Creates a clock that continues after the given timestamp, such as the last one of a previous process.
+     */
     public HybridClock(Hlc last) {
         this.last = last;
     }
@@ -25,7 +28,9 @@ public final class HybridClock {
         return last;
     }
 
-    /** A moment later than all before. */
+    /**
+     * Returns a new timestamp that is later than all previous ones.
+     */
     public Hlc next(Instant now) {
         long millis = Math.max(0, now.toEpochMilli());
         if (millis > last.millis()) {
@@ -38,19 +43,25 @@ public final class HybridClock {
         return last;
     }
 
-    /** Comes after what one heard of whom this node trusts with its time. */
+    /**
+     * Advances the clock to a timestamp from a trusted source, if that timestamp is later.
+     */
     public void follow(Hlc heard) {
         last = last.max(heard);
     }
 
-    /** Likewise of anybody; whose clock is far ahead is not followed, or one could drag all. */
+    /**
+     * Advances the clock to a timestamp from an untrusted source. A timestamp that is too far ahead of the wall clock is ignored, so that one node cannot push all clocks forward.
+     */
     public void observe(Hlc heard, Instant now) {
         if (heard.millis() <= now.plus(AHEAD_MAX).toEpochMilli()) {
             follow(heard);
         }
     }
 
-    /** Whether it is further ahead than others can have led it: the wall clock was set back. */
+    /**
+     * Returns whether this clock is further ahead of the wall clock than remote timestamps can explain, which means that the wall clock was set back.
+     */
     public boolean isAstray(Instant now) {
         return last.millis() > now.plus(AHEAD_MAX).toEpochMilli();
     }

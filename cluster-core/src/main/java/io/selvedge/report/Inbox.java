@@ -15,21 +15,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was taken of one node's reports: the receiver's half of an {@link Outbox}. Takes every
- * number once, in order, of the current epoch alone; what comes too early is not taken, and comes
- * again. Of the node, whatever key it signs with: its disk goes on numbering under a new key, and
- * what arrived under the old one must not count anew. Immutable, so that it can be part of a
- * journaled state: give a {@link #receipt} only when what it tells of is durable.
- *
- * @param nonce of the {@link Hello} that the current epoch answers
- * @param epoch the current one; 0 before the first
- * @param upTo the last number taken, by epoch, of the last few epochs
- * @param any whether anything was ever taken
+ * Tracks which reports of one node have been accepted. It is the receiving counterpart of {@link Outbox}. It accepts each sequence number once, in order, and never from an earlier epoch. A batch that arrives too early is ignored and will be retransmitted.
+ * <p>The inbox belongs to the node, not to its signing key: the node continues its numbering under a new key, and reports received under the old key must not be accepted again.
+ * <p>The inbox is immutable, so that it can be part of a journaled state. Send a {@link #receipt} only after the state that it acknowledges is durable.
+ * @param nonce the nonce of the {@link Hello} that opened the current epoch
+ * @param epoch the current epoch; 0 before the first one
+ * @param upTo the last accepted sequence number of each recent epoch
+ * @param any whether any report has ever been accepted
  */
 public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean any) {
     private static final long FORMER_MAX = 1L << 48;
 
-    /** Epochs whose last number is remembered. */
+    /**
+     * The number of epochs whose last sequence number is remembered.
+     */
     static final int EPOCHS_MAX = 64;
 
     public static final Inbox EMPTY = new Inbox(0, 0, new TreeMap<>(), false);
@@ -38,16 +37,19 @@ public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean 
         upTo = Collections.unmodifiableSortedMap(new TreeMap<>(upTo));
     }
 
-    /** A report and the first of its numbers. */
+    /**
+     * A report with its first sequence number. A gap report covers several numbers.
+     */
     public record Numbered(long number, TimestampedReport what) {}
 
-    /** Numbers that the node no longer has, and that were never taken: the journal lost them. */
+    /**
+     * A range of sequence numbers that the node has already discarded but the inbox has not accepted, which means that the journal lost those reports.
+     */
     public record Missing(long first, long last) {}
 
     /**
-     * What of a batch is new.
-     *
-     * @param missing what lies before it and will never come
+     * The result of accepting a batch: the updated inbox and the new reports.
+     * @param missing the sequence numbers before the batch that will never arrive; null if there are none
      */
     public record Taken(Inbox next, @Nullable Missing missing, List<Numbered> fresh) {
         public Taken {
@@ -55,34 +57,44 @@ public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean 
         }
     }
 
-    /** The last number taken of an epoch; 0 when none was. */
+    /**
+     * Returns the last accepted sequence number of an epoch, or 0 if there is none.
+     */
     public long takenOf(long epoch) {
         return upTo.getOrDefault(epoch, 0L);
     }
 
-    /** With an epoch above all that were; this one for the same asking. */
+    /**
+     * Returns an inbox with a new epoch that is higher than all previous ones. Returns this inbox if the request is a retransmission with the same nonce.
+     */
     public Inbox open(Hello hello) {
         boolean again = epoch > 0 && hello.nonce() == nonce;
-        // What a node makes up must not use up the numbers.
+        // Clamp the value so that a node cannot exhaust the range of epoch numbers.
         long former = Math.clamp(hello.former(), 0, FORMER_MAX);
         return again ? this : opened(Math.max(epoch, former) + 1, hello.nonce());
     }
 
-    /** With an epoch that was opened. */
+    /**
+     * Returns a copy in which the given epoch has been opened for the given nonce.
+     */
     public Inbox opened(long next, long asked) {
         var all = new TreeMap<>(upTo);
         all.put(next, 0L);
         return new Inbox(asked, next, latest(all), any);
     }
 
-    /** With the numbers of an epoch taken up to one. */
+    /**
+     * Returns a copy in which the reports of an epoch have been accepted up to the given sequence number.
+     */
     public Inbox tookUpTo(long current, long number) {
         var all = new TreeMap<>(upTo);
         all.put(current, number);
         return new Inbox(nonce, current, latest(all), true);
     }
 
-    /** What is answered to a message that led here. */
+    /**
+     * Returns the receipt for a message that has already been applied to this inbox.
+     */
     public Receipt receipt(FromNode message) {
         return switch (message) {
             case Hello hello -> new Receipt.Opened(epoch, takenOf(hello.former()), !any);
@@ -90,12 +102,16 @@ public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean 
         };
     }
 
-    /** Takes what is new in a batch; {@code next} equals this when nothing is. */
+    /**
+     * Accepts the new reports in a batch. If there are none, the result's {@code next} is this inbox.
+     */
     public Taken take(Batch batch) {
         return take(batch, Integer.MAX_VALUE);
     }
 
-    /** Takes at most so many reports; the others come again. */
+    /**
+     * Accepts at most the given number of new reports from a batch. The node will retransmit the rest.
+     */
     public Taken take(Batch batch, int most) {
         if (batch.epoch() < epoch) {
             return new Taken(this, null, List.of());
@@ -127,7 +143,9 @@ public record Inbox(long nonce, long epoch, SortedMap<Long, Long> upTo, boolean 
                 : new Taken(tookUpTo(batch.epoch(), behind), missing, fresh);
     }
 
-    /** Of a gap whose beginning was taken, what lies behind that. */
+    /**
+     * Returns the remainder of a gap report whose first sequence numbers have already been accepted.
+     */
     private static Numbered rest(TimestampedReport reported, long taken, long last) {
         var gap = (Gap) reported.report();
         var rest = new Gap(gap.why(), last - taken, gap.since());

@@ -11,14 +11,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node may have the journal write; the rest waits on its own disk. Counted in reports, each
- * of which is an event and rows of the audit, for ever. Owned by one thread.
+ * Rate-limits the reports that one node may write to the authority's journal. Reports above the limit wait in the node's outbox. The quota is measured in reports, because each report permanently adds a journal event and audit rows. Not thread-safe.
  */
 public final class JournalQuota {
-    /** What a message's commit costs. */
+    /**
+     * The fixed cost of committing one message to the journal, in reports.
+     */
     static final int COMMIT = 4;
 
-    /** The same for a new epoch, which an honest node asks for once in the life of its disk. */
+    /**
+     * The additional cost of opening a new epoch, in reports. A well-behaved node needs a new epoch only once in the lifetime of its disk.
+     */
     static final int EPOCH = 28;
 
     private final TokenBucket left;
@@ -26,19 +29,24 @@ public final class JournalQuota {
     private @Nullable Receipt last;
 
     /**
-     * @param journaled told of each message that was news to the journal
+     * Creates a quota that draws from the given token bucket.
+     * @param journaled called for each message that added something to the journal
      */
     JournalQuota(TokenBucket left, Consumer<FromNode> journaled) {
         this.journaled = journaled;
         this.left = left;
     }
 
-    /** What a node keeps to. */
+    /**
+     * Returns the quota that a node applies to its own sending.
+     */
     static JournalQuota kept() {
         return new JournalQuota(new TokenBucket(FloodLimits.JOURNAL_SEND, Instant.EPOCH), _ -> {});
     }
 
-    /** What a gateway holds it to. */
+    /**
+     * Returns the quota that a gateway enforces on a node.
+     */
     static JournalQuota granted(Consumer<FromNode> journaled) {
         return new JournalQuota(
                 new TokenBucket(FloodLimits.JOURNAL_RECEIVE, Instant.EPOCH), journaled);
@@ -48,15 +56,16 @@ public final class JournalQuota {
         return left.isEmpty(now);
     }
 
-    /** May overdraw it. */
+    /**
+     * Charges the cost of a message, even if that overdraws the quota.
+     */
     public void spend(FromNode message) {
         left.take(cost(message));
     }
 
     /**
-     * Gives back what a message cost that came twice, too early, or while the journal was away.
-     *
-     * @param receipt null where there is none
+     * Records the journal's response to a message. The cost is refunded if the message was a duplicate, arrived too early, or found the journal unavailable.
+     * @param receipt the journal's receipt; null if there was none
      */
     public void answered(FromNode message, @Nullable Receipt receipt) {
         if (receipt == null || receipt.equals(last)) {

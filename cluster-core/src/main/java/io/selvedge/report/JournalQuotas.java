@@ -10,9 +10,13 @@ import io.selvedge.ratelimit.FloodLimits;
 import io.selvedge.ratelimit.KeyedLimiter;
 import io.selvedge.wire.ReportMessage.FromNode;
 
-/** The share of each node at a gateway. Owned by one thread. */
+/**
+ * Stores the {@link JournalQuota} that a report gateway enforces for each node. Not thread-safe.
+ */
 public final class JournalQuotas {
-    /** For each node: a connector that starts tells of each tunnel more than once. */
+    /**
+     * The extra reports that a connector or cloud node may send per node in the fabric. A connector reports each tunnel several times while it starts.
+     */
     static final int HUB_RESERVE = 8;
 
     private final BoundedCache<Subject, JournalQuota> ofNodes = new BoundedCache<>(MAX_SENDERS);
@@ -24,20 +28,23 @@ public final class JournalQuotas {
      */
     private final KeyedLimiter<Subject> hubs = new KeyedLimiter<>(FloodLimits.JOURNAL_RECEIVE);
 
-    /** Of an edge or a cloud agent. */
+    /**
+     * Returns the quota of an edge or a cloud agent.
+     */
     public JournalQuota of(Subject node) {
         return ofNodes.get(node, _ -> JournalQuota.granted(this::journaled));
     }
 
-    /** Of a hub in a fabric of so many nodes. */
+    /**
+     * Returns the quota of a connector or cloud node in a fabric with the given number of nodes.
+     */
     public JournalQuota ofHub(Subject hub, int nodes) {
         var allowance = hubs.bucket(hub).withReserve((long) HUB_RESERVE * nodes);
         return ofHubs.get(hub, _ -> new JournalQuota(allowance, _ -> {}));
     }
 
     /**
-     * Notes what an edge or the gateway itself told: hubs may have to tell the same, of their ends
-     * of its tunnels.
+     * Raises the quotas of connectors and cloud nodes after a message from an edge or from the gateway itself was journaled, because they may have to report the same events for their ends of the tunnels.
      */
     public void journaled(FromNode message) {
         hubs.creditAll(JournalQuota.cost(message));

@@ -16,19 +16,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reports of a node that nobody has acknowledged yet, numbered without a hole: what had to be
- * dropped is a {@link Gap} in its place. Decisions outlive telemetry.
- *
- * <p>A number is given once in an epoch. After a start from a disk that may have lost something the
- * outbox asks the receiver for a new epoch, learns what was taken of the former, and numbers the
- * rest anew; until then it goes on taking reports and sends none.
- *
- * <p>Owned by one thread, which puts {@link #pending} on disk, says so by {@link #written}, and
- * then sends what is {@link #due}: nothing is sent that does not rest on disk. Times in
- * milliseconds are of a clock that never jumps.
+ * Stores a node's reports until the authority acknowledges them. Reports have consecutive sequence numbers, and a report that has to be dropped is replaced by a {@link Gap}. When space runs out, telemetry is dropped before decisions.
+ * <p>A sequence number is used only once per epoch. After a start from a file that may have lost data, the outbox requests a new epoch, learns which reports of the previous epoch were accepted, and renumbers the rest. Until then it accepts reports but sends none.
+ * <p>Not thread-safe. The caller writes {@link #pending} to disk, confirms this with {@link #written}, and then sends the messages from {@link #due}, so no report is sent before it is on disk. Times in milliseconds are on a monotonic clock.
  */
 public final class Outbox {
-    /** Acknowledgements that may stay unwritten: a start would send no more than that again. */
+    /**
+     * The number of acknowledged reports after which the acknowledgement must be written to disk. This limits how many reports are sent again after a restart.
+     */
     private static final long UNWRITTEN_ACKS_MAX = 64;
 
     private final OutboxSettings settings;
@@ -47,23 +42,29 @@ public final class Outbox {
     private long nonce;
     private long dropped;
 
-    /** What has to be put on disk. */
+    /**
+     * The write that is needed to bring the outbox file up to date.
+     */
     public sealed interface Pending {}
 
     public record Nothing() implements Pending {}
 
-    /** Lines to be added. */
+    /**
+     * Lines to append to the outbox file.
+     */
     public record Append(List<OutboxLine> lines) implements Pending {}
 
-    /** All lines, in the place of those that are there. */
+    /**
+     * Lines that replace the entire content of the outbox file.
+     */
     public record Rewrite(List<OutboxLine> lines) implements Pending {}
 
     /**
-     * How an outbox does.
-     *
-     * @param oldest when the oldest report was made; null when all are acknowledged
-     * @param acknowledged the last number acknowledged in {@code epoch}
-     * @param dropped the reports of this life that became part of a gap
+     * The statistics of an outbox.
+     * @param depth the number of unacknowledged reports
+     * @param oldest the creation time of the oldest unacknowledged report; null if there is none
+     * @param acknowledged the last acknowledged sequence number in {@code epoch}
+     * @param dropped the number of reports that were replaced by gaps since the process started
      */
     public record Status(
             int depth,
@@ -91,10 +92,9 @@ public final class Outbox {
     }
 
     /**
-     * Goes on from the lines of a file.
-     *
-     * @param damaged whether there may have been more of them
-     * @param nonce never used before, by this node
+     * Restores an outbox from the lines of its file.
+     * @param damaged whether the file may have lost lines
+     * @param nonce a value that this node has never used before, for requesting an epoch
      */
     public static Outbox of(
             List<OutboxLine> lines,
@@ -105,7 +105,9 @@ public final class Outbox {
         return new Outbox(OutboxReplay.of(lines, damaged, now), nonce, settings);
     }
 
-    /** Takes a report. */
+    /**
+     * Adds a report. If the outbox exceeds its size limit, older reports are dropped.
+     */
     public void add(Report report, Instant now) {
         var next = StoredReport.of(last + 1, new TimestampedReport(now, clock.next(now), report));
         kept.add(next);
@@ -116,13 +118,17 @@ public final class Outbox {
         }
     }
 
-    /** Takes note of reports that found no room on their way here. */
+    /**
+     * Records a gap for reports that were dropped for lack of space before they reached the outbox.
+     */
     public void missed(long many, Instant now) {
         add(new Gap(Gap.Why.NO_ROOM, many, clock.last()), now);
         dropped += many;
     }
 
-    /** What the disk has yet to hold. */
+    /**
+     * Returns the data that has not been written to disk yet.
+     */
     public Pending pending() {
         if (rewrite) {
             return new Rewrite(image());
@@ -146,26 +152,34 @@ public final class Outbox {
         return lines.isEmpty() ? new Nothing() : new Append(List.copyOf(lines));
     }
 
-    /** Takes note that what was {@link #pending} rests on disk. */
+    /**
+     * Confirms that the data returned by {@link #pending} is on disk.
+     */
     public void written() {
         written = last;
         baseWritten = base;
         rewrite = false;
     }
 
-    /** Makes all that is kept {@link #pending}, so that the file holds nothing else. */
+    /**
+     * Makes the next {@link #pending} write a full rewrite, which removes acknowledged reports from the file.
+     */
     public void compact() {
         rewrite = true;
     }
 
-    /** What is to be sent now. */
+    /**
+     * Returns the messages to send now: report batches, or a request for an epoch if the outbox has none.
+     */
     public List<ReportMessage.FromNode> due(long millis) {
         return epoch == 0
                 ? delivery.ask(new ReportMessage.Hello(nonce, former), millis)
                 : delivery.batches(kept, epoch, written, millis);
     }
 
-    /** Takes what a gateway said. */
+    /**
+     * Handles an acknowledgement or a new epoch from a gateway.
+     */
     public void received(ReportMessage.FromGateway message, long millis) {
         clock.follow(message.now());
         switch (message) {
@@ -187,12 +201,16 @@ public final class Outbox {
         }
     }
 
-    /** The latest moment that it knows of, also of its former lives. */
+    /**
+     * Returns the latest hybrid logical clock timestamp that the outbox has seen, including those of previous processes.
+     */
     public Hlc time() {
         return clock.last();
     }
 
-    /** How often in a row nothing was heard when it should have been. */
+    /**
+     * Returns the number of consecutive timeouts while waiting for a gateway's response.
+     */
     public int silences() {
         return delivery.silences();
     }
@@ -208,7 +226,9 @@ public final class Outbox {
                 dropped);
     }
 
-    /** Forgets what lies up to a number; of a gap around it, that part. */
+    /**
+     * Removes the reports up to and including a sequence number. A gap that spans that number is shortened.
+     */
     static void drop(Deque<StoredReport> kept, long upTo) {
         while (!kept.isEmpty() && kept.getFirst().first() <= upTo) {
             var first = kept.removeFirst();
@@ -266,7 +286,9 @@ public final class Outbox {
         rewrite = true;
     }
 
-    /** Puts gaps in the place of the oldest of some, until the rest fits; never of the newest. */
+    /**
+     * Replaces the oldest matching reports with gaps until the outbox fits the target size. The newest report is never dropped.
+     */
     private void drop(Predicate<StoredReport> which, long target) {
         var row = new ArrayDeque<StoredReport>();
         long over = bytes - target;

@@ -6,12 +6,18 @@ import io.selvedge.model.Hlc;
 import io.selvedge.model.TimestampedReport;
 import java.util.List;
 
-/** A line of the file of an outbox. The first is a {@link Head}; the file is the row of them. */
+/**
+ * One line of the outbox file. The file is a sequence of these lines that starts with a {@link Head}.
+ */
 public sealed interface OutboxLine {
-    /** Numbers, epochs and milliseconds of a node's clock stay below, however long it lives. */
+    /**
+     * The exclusive upper bound for sequence numbers, epochs and clock values in milliseconds. No node reaches it in its lifetime.
+     */
     long BELOW = 1L << 48;
 
-    /** Whether an outbox can have written it. */
+    /**
+     * Returns whether all values are in the range that an outbox can have written.
+     */
     default boolean isPossible() {
         return switch (this) {
             case Head(long epoch, long last, var hlc) ->
@@ -27,8 +33,7 @@ public sealed interface OutboxLine {
     }
 
     /**
-     * How many of these lines, from the first, follow each other as they do in a file that has lost
-     * none.
+     * Returns the number of leading lines whose sequence numbers are consistent with a file that has lost no lines.
      */
     static int inSequence(List<OutboxLine> lines) {
         long last = BELOW;
@@ -56,17 +61,20 @@ public sealed interface OutboxLine {
     }
 
     /**
-     * What the lines that follow go on from.
-     *
-     * @param epoch the current one; 0 while the outbox asks for one
-     * @param last the last number given before the lines that follow
-     * @param hlc of the last report, or later
+     * The first line of the outbox file, with the state from which the following lines continue.
+     * @param epoch the current epoch; 0 while the outbox is requesting one
+     * @param last the last sequence number assigned before the following lines
+     * @param hlc a timestamp that is no earlier than that of the last report
      */
     record Head(long epoch, long last, Hlc hlc) implements OutboxLine {}
 
-    /** A report, numbered; of epoch 0 while the outbox has none. */
+    /**
+     * A report with its sequence number. The epoch is 0 for reports added while the outbox has no epoch.
+     */
     record Entry(long epoch, long number, TimestampedReport what) implements OutboxLine {}
 
-    /** All reports of the epoch up to this number were acknowledged. */
+    /**
+     * Records that all reports of the epoch up to this sequence number were acknowledged.
+     */
     record Acknowledged(long epoch, long upTo) implements OutboxLine {}
 }

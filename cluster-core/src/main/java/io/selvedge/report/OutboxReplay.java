@@ -12,12 +12,10 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * What the lines of a file say of an outbox. Whenever something may be missing, the outbox has to
- * ask for a new epoch, because numbers that it no longer knows of may have been given.
- *
- * @param epoch the current one; 0 when one is to be asked for
- * @param former when one is to be asked for, that of the reports up to {@code formerLast}
- * @param last the last number given
+ * The state of an outbox as restored from its file. If lines may be missing, the outbox must request a new epoch, because it may already have used sequence numbers that the file no longer shows.
+ * @param epoch the current epoch; 0 if a new epoch must be requested
+ * @param previousEpoch if a new epoch must be requested, the epoch of the reports up to {@code previousEpochLast}
+ * @param last the last sequence number assigned
  */
 record OutboxReplay(
         long epoch, long former, long formerLast, long last, Hlc hlc, List<StoredReport> kept) {
@@ -29,7 +27,9 @@ record OutboxReplay(
         return new Fold().all(lines).reading(damaged, now);
     }
 
-    /** Reads line by line. */
+    /**
+     * Accumulates the outbox state line by line.
+     */
     private static final class Fold {
         private final Deque<StoredReport> kept = new ArrayDeque<>();
         private boolean headed;
@@ -61,7 +61,7 @@ record OutboxReplay(
 
         private void entry(long epoch, StoredReport next) {
             if (next.first() <= last && !kept.isEmpty()) {
-                return; // a head that rotted leaves the lines behind it alone
+                return; // Duplicate number; a corrupt head does not drop later lines.
             }
             if ((headed || !kept.isEmpty()) && next.first() > last + 1) {
                 var before = justBefore(next.hlc());
@@ -75,7 +75,9 @@ record OutboxReplay(
             number(epoch, next.last());
         }
 
-        /** Later than what lies before the reports that were lost. */
+        /**
+         * Returns the timestamp just before the given one, so that a gap sorts after the reports that precede the lost ones.
+         */
         private static Hlc justBefore(Hlc hlc) {
             return hlc.count() > 0
                     ? new Hlc(hlc.millis(), hlc.count() - 1)

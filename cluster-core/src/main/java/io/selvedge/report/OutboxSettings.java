@@ -6,14 +6,13 @@ import io.selvedge.replication.gossip.RateClass;
 import java.time.Duration;
 
 /**
- * The bounds of an outbox.
- *
- * @param bytesMax of what is kept, on the heap and, about, on disk
- * @param datagram what a batch aims to stay below, in bytes, without its envelope
- * @param window batches on their way at once
- * @param resendMin the wait for an acknowledgement, first, and doubling up to
- * @param resendMax when none comes
- * @param tier of its node: all but hubs keep to a {@link JournalQuota}
+ * The size limits and retransmission settings of an outbox.
+ * @param bytesMax the maximum size of the stored reports on the heap, and approximately on disk, in bytes
+ * @param datagram the target maximum size of a batch in bytes, excluding its envelope
+ * @param window the maximum number of unacknowledged batches
+ * @param resendMin the initial acknowledgement timeout, which doubles after each timeout
+ * @param resendMax the maximum acknowledgement timeout
+ * @param tier the node's rate class; all nodes except connectors and cloud nodes limit themselves to a {@link JournalQuota}
  */
 public record OutboxSettings(
         long bytesMax,

@@ -11,7 +11,9 @@ import java.util.SortedMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Cuts the peers of a node into inventories that fit a datagram each, and leave no range out. */
+/**
+ * Splits a node's peer list into inventory reports that each fit into one datagram and together cover the whole range of subjects.
+ */
 final class PeerListChunker {
     private static final int LETTERS_MAX = 900;
 

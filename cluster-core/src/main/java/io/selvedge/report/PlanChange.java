@@ -11,7 +11,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** How much another plan changes, and why: by the first that it adds, or else removes. */
+/**
+ * Summarizes the difference between two plans for a report. It counts added and removed resources, and takes the cause from the first added resource or, if there is none, the first removed one.
+ */
 final class PlanChange {
     private int added;
     private int removed;
@@ -20,7 +22,9 @@ final class PlanChange {
 
     private PlanChange() {}
 
-    /** The report of it; null when the same resources are planned, for whatever reasons. */
+    /**
+     * Returns the report for a plan change, or null if both plans have the same resources, regardless of their reasons.
+     */
     static Report.@Nullable PlanChanged between(@Nullable Plan before, Plan next) {
         var change = new PlanChange();
         change.count(before == null ? new TreeMap<>() : before.ip(), next.ip());
@@ -32,7 +36,7 @@ final class PlanChange {
         return cause == null ? null : new Report.PlanChanged(change.added, change.removed, cause);
     }
 
-    @SuppressWarnings("ReferenceEquality") // Plans share what did not change.
+    @SuppressWarnings("ReferenceEquality") // Plans share their unchanged maps.
     private <R extends Resource> void count(
             SortedMap<String, Planned<R>> before, SortedMap<String, Planned<R>> now) {
         if (before == now) {
@@ -52,7 +56,7 @@ final class PlanChange {
                 removed++;
                 if (removedFor == null) {
                     var reason = planned.reason();
-                    removedFor = Cause.of("no longer: " + reason.rule(), reason.records());
+                    removedFor = Cause.of("no longer applies: " + reason.rule(), reason.records());
                 }
             }
         });

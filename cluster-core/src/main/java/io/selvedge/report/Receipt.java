@@ -2,16 +2,19 @@
 // Copyright the Selvedge authors
 package io.selvedge.report;
 
-/** What a node is told of a message of its own, once that is durable. */
+/**
+ * The authority's response to a node's report message, sent once the effect of the message is durable in the journal.
+ */
 public sealed interface Receipt {
     /**
-     * The epoch that is taken from now on.
-     *
-     * @param formerUpTo the last number taken of the epoch that the node named
-     * @param first whether nothing was ever taken
+     * Confirms that a new epoch is open for the node's reports.
+     * @param formerUpTo the last accepted sequence number of the previous epoch that the node named in its request
+     * @param first whether no report from the node has ever been accepted
      */
     record Opened(long epoch, long formerUpTo, boolean first) implements Receipt {}
 
-    /** What of an epoch was taken, in all. */
+    /**
+     * A cumulative acknowledgement: all reports of the epoch up to this sequence number are in the journal.
+     */
     record Journaled(long epoch, long upTo) implements Receipt {}
 }

@@ -17,9 +17,7 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * What of an outbox is on its way: a window of batches, all of them sent again when nothing is
- * acknowledged for a while, which doubles each time. However fast they are acknowledged, they are
- * never as many as a hub takes for a flood. Times are milliseconds of a clock that never jumps.
+ * A sliding window of unacknowledged report batches. If no acknowledgement arrives in time, all batches are retransmitted and the timeout doubles. Sending is also rate-limited, so that the receiver never mistakes the batches for a flood. Times are milliseconds on a monotonic clock.
  */
 final class SendWindow {
     private final OutboxSettings settings;
@@ -31,7 +29,9 @@ final class SendWindow {
     private long patientUntil = Long.MIN_VALUE;
     private int silences;
 
-    /** A batch that is on its way, and its last number. */
+    /**
+     * An unacknowledged batch with its last sequence number.
+     */
     private record Flight(Batch batch, long last) {}
 
     SendWindow(OutboxSettings settings) {
@@ -41,12 +41,16 @@ final class SendWindow {
         this.pace = new Throttle(FloodLimits.REPORT_SEND, peak);
     }
 
-    /** How often in a row nothing was heard when it should have been. */
+    /**
+     * Returns the number of consecutive timeouts while waiting for a response.
+     */
     int silences() {
         return silences;
     }
 
-    /** Forgets what is on its way: the numbers are others now. */
+    /**
+     * Clears the window and the timeout, because the reports are being renumbered for a new epoch.
+     */
     void restart() {
         recall();
         silences = 0;
@@ -64,7 +68,9 @@ final class SendWindow {
         return List.of(hello);
     }
 
-    /** The batches to send of what rests on disk, which are the numbers up to {@code written}. */
+    /**
+     * Returns the batches to send now. Only reports up to the sequence number {@code written}, which are on disk, are included.
+     */
     List<FromNode> batches(Collection<StoredReport> kept, long epoch, long written, long millis) {
         if (!flights.isEmpty() && millis >= patientUntil) {
             recall();

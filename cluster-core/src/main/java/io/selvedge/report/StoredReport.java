@@ -9,20 +9,23 @@ import io.selvedge.model.TimestampedReport;
 import io.selvedge.wire.ReportCodec;
 
 /**
- * A report in an outbox.
- *
- * @param first the first of its numbers
- * @param size its bytes on disk and in a datagram
+ * A report stored in an outbox.
+ * @param first the report's first sequence number; a gap covers several numbers
+ * @param size the encoded size in bytes, on disk and in a datagram
  */
 record StoredReport(long first, TimestampedReport what, int size) {
-    /** What a report takes on the heap beside its bytes, roughly. */
+    /**
+     * The approximate heap usage of a report in addition to its encoded size, in bytes.
+     */
     static final int OVERHEAD = 160;
 
     static StoredReport of(long first, TimestampedReport what) {
         return new StoredReport(first, what, ReportCodec.encode(what).size());
     }
 
-    /** The last of its numbers. */
+    /**
+     * Returns the last sequence number that the report covers.
+     */
     long last() {
         return first + what.report().numbers() - 1;
     }
@@ -35,17 +38,23 @@ record StoredReport(long first, TimestampedReport what, int size) {
         return what.report() instanceof Gap;
     }
 
-    /** The same, from another number on. */
+    /**
+     * Returns a copy that starts at a different sequence number.
+     */
     StoredReport at(long number) {
         return new StoredReport(number, what, size);
     }
 
-    /** What stands in its place when it is dropped. */
+    /**
+     * Returns the gap that replaces this report when it is dropped.
+     */
     StoredReport dropped() {
         return isGap() ? this : of(first, withReport(new Gap(Gap.Why.NO_ROOM, 1, what.hlc())));
     }
 
-    /** One gap in the place of two that follow each other. */
+    /**
+     * Merges this gap with the directly following gap.
+     */
     StoredReport joined(StoredReport next) {
         var gap = (Gap) what.report();
         long numbers = gap.numbers() + next.what.report().numbers();
@@ -58,7 +67,9 @@ record StoredReport(long first, TimestampedReport what, int size) {
                 && why == other;
     }
 
-    /** What is left of a gap behind a number that lies within. */
+    /**
+     * Returns the part of this gap after the given sequence number, which must be within the gap.
+     */
     StoredReport behind(long number) {
         var gap = (Gap) what.report();
         return of(number + 1, withReport(new Gap(gap.why(), last() - number, gap.since())));

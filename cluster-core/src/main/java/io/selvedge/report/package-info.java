@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What a node reports to the authority, and how nothing of it is lost: the outbox that numbers and
- * keeps, the inbox that takes each number once, and the chronicle that sees what there is to
- * report. Pure: time is an argument, disk and datagrams are the shell's. {@link
- * io.selvedge.report.Outbox} is the way in.
+ * Reliable delivery of a node's reports to the authority. {@link io.selvedge.report.ChangeReporter} detects what to report, {@link io.selvedge.report.Outbox} numbers the reports and stores them until they are acknowledged, and {@link io.selvedge.report.Inbox} accepts each number exactly once. The package has no side effects: time is passed as an argument, and the caller does the disk and network I/O.
  */
 @NullMarked
 package io.selvedge.report;

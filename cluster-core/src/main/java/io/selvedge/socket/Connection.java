@@ -11,15 +11,21 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** A connection over a Unix socket that waits for its other end so long, and no longer. */
+/**
+ * A socket connection with a timeout on each blocking operation.
+ */
 record Connection(SocketChannel channel, Duration patience) implements AutoCloseable {
-    /** Something that waits for the other end. */
+    /**
+     * A blocking I/O operation on the connection.
+     */
     @FunctionalInterface
     interface Exchange<T> {
         T run() throws IOException;
     }
 
-    /** A channel has no timeouts of its own, but whoever waits on it is woken by its end. */
+    /**
+     * Runs an operation with the timeout. A channel has no timeouts of its own, so on expiry the channel is closed, which wakes the blocked thread.
+     */
     <T> T within(Exchange<T> exchange) throws IOException {
         var watch = new CompletableFuture<Boolean>();
         var _ =
@@ -67,13 +73,13 @@ record Connection(SocketChannel channel, Duration patience) implements AutoClose
         try {
             channel.close();
         } catch (IOException _) {
-            // it is closed all the same
+            // the channel is closed even if close() fails
         }
         return false;
     }
 
     private IOException tooSlow(IOException ended) {
-        var slow = new SocketTimeoutException("no answer in " + patience.toSeconds() + " s");
+        var slow = new SocketTimeoutException("no response within " + patience.toSeconds() + " s");
         slow.initCause(ended);
         return slow;
     }

@@ -15,16 +15,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hears the datagrams that reach a channel, in a thread of its own, until the channel is closed.
- * Nothing that arrives ends it: what cannot be received or taken is lost, as any datagram may be.
+ * Receives datagrams from a channel on a dedicated thread until the channel is closed. An error in receiving or handling a datagram drops that datagram but does not stop the listener.
  */
 public final class DatagramListener {
-    /** More than any datagram holds. */
+    /**
+     * A buffer size in bytes that is large enough for any UDP datagram.
+     */
     public static final int DATAGRAM_MAX = 64 * 1024;
 
     private static final Logger LOG = LoggerFactory.getLogger(DatagramListener.class);
 
-    /** Keeps a channel that fails at once, each time, from taking a whole processor. */
+    /**
+     * The delay after a receive error, which prevents a persistently failing channel from causing a busy loop.
+     */
     private static final long PAUSE_NANOS = Duration.ofMillis(10).toNanos();
 
     private final DatagramChannel channel;
@@ -39,11 +42,10 @@ public final class DatagramListener {
     }
 
     /**
-     * Listens from now on.
-     *
-     * @param name of the thread
-     * @param largest how many bytes of a datagram are wanted; what is beyond is cut off
-     * @param received told the sender and the bytes, in that thread
+     * Starts the listener thread.
+     * @param name the name of the thread
+     * @param maxBytes the maximum datagram size; longer datagrams are truncated
+     * @param handler called on the listener thread with the sender and content of each datagram
      */
     public static void start(
             DatagramChannel channel,
@@ -65,10 +67,10 @@ public final class DatagramListener {
             } catch (ClosedChannelException closed) {
                 return;
             } catch (IOException lost) {
-                LOG.atDebug().log("datagram lost: {}", lost.getMessage());
+                LOG.atDebug().log("failed to receive a datagram: {}", lost.getMessage());
                 LockSupport.parkNanos(PAUSE_NANOS);
             } catch (RuntimeException | Error broken) {
-                LOG.atError().setCause(broken).log("a datagram was not taken");
+                LOG.atError().setCause(broken).log("failed to handle a datagram");
             }
         }
     }

@@ -16,24 +16,30 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * Asks a {@link LineServer}, each time over a connection of its own. Thread-safe.
- *
- * @param patience how long the server may be silent
+ * Sends requests to a {@link LineServer}, using a new connection for each request. Thread-safe.
+ * @param timeout the longest time to wait for each connect, write or read operation
  */
 public record LineClient(Path socket, Duration patience) {
-    /** More than any answer has that is taken whole, in bytes. */
+    /**
+     * The maximum size in bytes of a response that is buffered in memory.
+     */
     public static final int ANSWER_MAX = 64 << 20;
 
     private static final int CHUNK = 64 * 1024;
 
-    /** The answer, whole; a {@link ConnectException} when nobody listens. */
+    /**
+     * Sends a request line and returns the complete response.
+     * @throws ConnectException if no server is listening on the socket
+     */
     public byte[] ask(String line) throws IOException {
         var answer = new ByteArrayOutputStream();
         ask(line, answer, ANSWER_MAX);
         return answer.toByteArray();
     }
 
-    /** Passes the answer on as it comes. */
+    /**
+     * Sends a request line and streams the response to the given output.
+     */
     public void ask(String line, OutputStream answer) throws IOException {
         ask(line, answer, Long.MAX_VALUE);
     }
@@ -49,7 +55,7 @@ public record LineClient(Path socket, Duration patience) {
                 left -= buffer.position();
                 if (left < 0) {
                     throw new IOException(
-                            "%s answers with more than %d bytes: ask for less"
+                            "the response from %s exceeds %d bytes; request less data"
                                     .formatted(socket, longest));
                 }
                 answer.write(buffer.array(), 0, buffer.position());

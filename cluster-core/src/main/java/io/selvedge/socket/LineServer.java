@@ -30,17 +30,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers on a Unix socket that its owner alone can open, or on a port of this machine alone: a
- * line asks, an answer follows, and the connection closes. A line that is none (too long, or not
- * UTF-8) is answered by {@code {"error": ...}}; a client that keeps the server waiting is cut off;
- * so many are served at a time, and others wait. Of an HTTP request the first line asks.
- * Thread-safe.
+ * Serves one-line requests on a Unix socket that only its owner can open, or on a loopback TCP port. The server reads one line, writes the response and closes the connection. For an HTTP request, it uses only the request line.
+ * <p>A line that is too long or not UTF-8 gets the response {@code {"error": ...}}. Slow clients are disconnected, and clients beyond the concurrency limit wait. Thread-safe.
  */
 public final class LineServer implements AutoCloseable {
-    /** The longest line, in bytes. */
+    /**
+     * The maximum length of a request line, in bytes.
+     */
     public static final int LINE_MAX = 16 * 1024;
 
-    /** How many clients are served at a time. */
+    /**
+     * The maximum number of clients served concurrently.
+     */
     static final int CLIENTS_MAX = 32;
 
     private static final Logger LOG = LoggerFactory.getLogger(LineServer.class);
@@ -61,23 +62,31 @@ public final class LineServer implements AutoCloseable {
         this.answers = answers;
     }
 
-    /** What is answered, each time on a thread of the client's own, which may wait. */
+    /**
+     * Handles a request line. Each call runs on a separate thread and may block.
+     */
     @FunctionalInterface
     public interface Answers {
         void answer(String line, OutputStream out) throws IOException;
 
-        /** Answers that are texts. */
+        /**
+         * Creates a handler from a function that maps a request line to a text response.
+         */
         static Answers of(Function<String, String> texts) {
             return (line, out) -> out.write(texts.apply(line).getBytes(StandardCharsets.UTF_8));
         }
     }
 
-    /** Where it listens; the port is another one than was asked for when that was 0. */
+    /**
+     * Returns the listening address. If port 0 was requested, it contains the port that was actually assigned.
+     */
     public SocketAddress address() throws IOException {
         return server.getLocalAddress();
     }
 
-    /** Listens from now on; a socket file that a dead process left is taken over. */
+    /**
+     * Starts a server on a Unix socket, replacing any existing socket file.
+     */
     public static LineServer open(Path path, Answers answers) throws IOException {
         return open(path, PATIENCE, answers);
     }
@@ -91,7 +100,7 @@ public final class LineServer implements AutoCloseable {
         } catch (SocketException refused) {
             channel.close();
             throw new IOException(
-                    "cannot listen on %s (%s): name a folder that is there, with a path of less than 90 bytes"
+                    ("cannot listen on %s (%s); use an existing directory and a path" + " shorter than 90 bytes")
                             .formatted(path, refused.getMessage()),
                     refused);
         } catch (IOException | UnsupportedOperationException refused) {
@@ -101,7 +110,9 @@ public final class LineServer implements AutoCloseable {
         return serve(channel, path, patience, answers);
     }
 
-    /** Listens on a TCP port of 127.0.0.1, where all users of this machine can ask. */
+    /**
+     * Starts a server on a TCP port of 127.0.0.1, which all users of the host can access.
+     */
     public static LineServer open(int port, Answers answers) throws IOException {
         var channel = ServerSocketChannel.open(StandardProtocolFamily.INET);
         try {
@@ -109,14 +120,16 @@ public final class LineServer implements AutoCloseable {
         } catch (IOException taken) {
             channel.close();
             throw new IOException(
-                    "cannot listen on 127.0.0.1:%d (%s): name a free port, or end who holds it (ss -ltnp)"
+                    ("cannot listen on 127.0.0.1:%d (%s); choose a free port, or" + " stop the process that uses it (see 'ss -ltnp')")
                             .formatted(port, taken.getMessage()),
                     taken);
         }
         return serve(channel, null, PATIENCE, answers);
     }
 
-    /** Serves who comes to a channel that listens at a path, or at a port. */
+    /**
+     * Starts a thread that accepts clients on a bound channel. {@code path} is null for a TCP port.
+     */
     static LineServer serve(
             ServerSocketChannel channel, @Nullable Path path, Duration patience, Answers answers) {
         var server = new LineServer(channel, path, patience, answers);
@@ -125,7 +138,9 @@ public final class LineServer implements AutoCloseable {
         return server;
     }
 
-    /** Nothing but its own end ends it: not a full table of descriptors, nor too many threads. */
+    /**
+     * Accepts clients until the server is closed. Continues after errors such as running out of file descriptors or threads.
+     */
     private void serve() {
         while (server.isOpen()) {
             places.acquireUninterruptibly();
@@ -135,7 +150,7 @@ public final class LineServer implements AutoCloseable {
                 return;
             } catch (IOException | RuntimeException | Error notNow) {
                 places.release();
-                LOG.atWarn().setCause(notNow).addKeyValue("socket", path).log("no client now");
+                LOG.atWarn().setCause(notNow).addKeyValue("socket", path).log("failed to accept a client, retrying");
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
         }
@@ -154,9 +169,9 @@ public final class LineServer implements AutoCloseable {
         try (client) {
             answer(client);
         } catch (IOException gone) {
-            LOG.atDebug().setCause(gone).log("a client went away, or was too slow");
+            LOG.atDebug().setCause(gone).log("client disconnected or timed out");
         } catch (RuntimeException | Error broken) {
-            LOG.atError().setCause(broken).addKeyValue("socket", path).log("no answer");
+            LOG.atError().setCause(broken).addKeyValue("socket", path).log("failed to handle a request");
         } finally {
             places.release();
         }
@@ -165,27 +180,29 @@ public final class LineServer implements AutoCloseable {
     private void answer(Connection client) throws IOException {
         var bytes = client.within(() -> line(client.channel()));
         if (bytes.length > LINE_MAX) {
-            refuse(client, "the line is longer than %d bytes: ask less".formatted(LINE_MAX));
+            refuse(client, "the request line exceeds %d bytes; shorten the request".formatted(LINE_MAX));
             return;
         }
         String line;
         try {
             line = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         } catch (CharacterCodingException notText) {
-            refuse(client, "the line is not UTF-8: write it so");
+            refuse(client, "the request line is not valid UTF-8");
             return;
         }
         answers.answer(line.strip(), client.output());
     }
 
-    /** Up to its end, or to where it is too long. */
+    /**
+     * Reads up to the end of the line, or until the length limit is exceeded.
+     */
     private static byte[] line(SocketChannel channel) throws IOException {
         var line = new ByteArrayOutputStream();
         var buffer = ByteBuffer.allocate(1024);
         while (line.size() <= LINE_MAX) {
             if (channel.read(buffer.clear()) < 0) {
                 if (line.size() == 0) {
-                    throw new EOFException("it asked nothing");
+                    throw new EOFException("the client closed the connection without sending a request");
                 }
                 return line.toByteArray();
             }
@@ -207,7 +224,9 @@ public final class LineServer implements AutoCloseable {
         return line.endsWith(" HTTP/1.1") || line.endsWith(" HTTP/1.0");
     }
 
-    /** To its empty line: who closes a connection with something unread takes the answer back. */
+    /**
+     * Discards the HTTP headers up to the empty line. Closing a connection with unread data would reset it, and the client could lose the response.
+     */
     private static void skipHead(SocketChannel channel, ByteBuffer buffer) throws IOException {
         boolean empty = true;
         for (int left = LINE_MAX; left > 0; left--) {
@@ -237,7 +256,7 @@ public final class LineServer implements AutoCloseable {
                 Files.deleteIfExists(path);
             }
         } catch (IOException left) {
-            LOG.atDebug().setCause(left).log("whoever listens next takes the socket over");
+            LOG.atDebug().setCause(left).log("failed to clean up the socket; the next server will replace it");
         }
     }
 }

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Sockets as all of Selvedge uses them: {@link io.selvedge.socket.LineServer} answers on a Unix
- * socket, {@link io.selvedge.socket.LineClient} asks there, {@link
- * io.selvedge.socket.DatagramListener} hears datagrams. Blocks; knows nothing of what is said.
+ * Blocking socket utilities that are independent of message content. {@link io.selvedge.socket.LineServer} serves requests on a Unix socket, {@link io.selvedge.socket.LineClient} sends such requests, and {@link io.selvedge.socket.DatagramListener} receives datagrams.
  */
 @NullMarked
 package io.selvedge.socket;

@@ -22,23 +22,31 @@ import io.selvedge.wire.proto.ScopeDigestProto;
 import io.selvedge.wire.proto.SummaryProto;
 import org.jspecify.annotations.Nullable;
 
-/** Gossip and its datagrams to bytes and back. The records in a push stay bytes. */
+/**
+ * Encodes and decodes gossip messages and their datagrams. The records in a push message stay encoded.
+ */
 public final class GossipCodec {
     private GossipCodec() {}
 
-    /** A datagram taken apart; nothing about it is proven yet. */
+    /**
+     * The fields of a parsed datagram whose signature is not yet verified.
+     */
     public record Datagram(RecordKey sender, Bytes signature, Bytes body) {}
 
     public static Bytes encode(GossipMessage message) {
         return Bytes.of(proto(message).toByteArray());
     }
 
-    /** The size of {@link #encode}'s answer in bytes, without making it. */
+    /**
+     * Returns the encoded size of a message in bytes, without encoding it.
+     */
     public static int size(GossipMessage message) {
         return GossipSize.of(message);
     }
 
-    /** By the first byte of an encoded message, which is the tag of its one field. */
+    /**
+     * Returns whether an encoded message appears to be a summary, based on the protobuf tag in its first byte.
+     */
     public static boolean seemsSummary(Bytes message) {
         return message.size() > 0 && message.toArray()[0] >> 3 == GossipProto.SUMMARY_FIELD_NUMBER;
     }
@@ -63,7 +71,7 @@ public final class GossipCodec {
                 case PULL -> pull(proto.getPull());
                 case DETOUR -> new GossipMessage.Detour();
                 case MESSAGE_NOT_SET ->
-                        throw new MalformedRecord("gossip", "says nothing that is known here");
+                        throw new MalformedRecord("gossip", "unknown message type");
             };
         } catch (InvalidProtocolBufferException notProtobuf) {
             throw new MalformedRecord("gossip", String.valueOf(notProtobuf.getMessage()));
@@ -262,7 +270,7 @@ public final class GossipCodec {
 
     private static Bytes packed(String field, ByteString value) throws MalformedRecord {
         if (value.size() % GossipMessage.SHORT_SIZE != 0) {
-            throw new MalformedRecord(field, "has %d bytes".formatted(value.size()));
+            throw new MalformedRecord(field, "has an invalid length of %d bytes".formatted(value.size()));
         }
         return WireFields.bytes(value);
     }

@@ -9,61 +9,60 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node says to another about records, in one datagram. Ranges hold what lies behind {@code
- * after} up to and with {@code upTo}; null leaves that side open. So each datagram means something
- * whatever becomes of the others.
+ * A gossip message between two nodes, sent in one datagram. A range excludes {@code after} and includes {@code upTo}, and a null bound is unbounded. Each message states its own range, so it remains usable if other datagrams are lost.
  */
 public sealed interface GossipMessage {
-    /** The size in bytes of slot hashes, of body hashes in listings, and of digests. */
+    /**
+     * The size in bytes of slot hashes, of body hashes in listings, and of record digests.
+     */
     int HASH_SIZE = 16;
 
-    /** The size in bytes of scope hashes, of digests over them, and of bucket digests. */
+    /**
+     * The size in bytes of scope hashes, of digests of scope sets, and of bucket digests.
+     */
     int SHORT_SIZE = 8;
 
     /**
-     * That the sender is there, and what it holds, in a few bytes.
-     *
-     * @param interests the digest over the scopes that the sender keeps
-     * @param known the digest over those that it believes the receiver to keep; empty when it has
-     *     not been told
-     * @param digest over what it holds of all scopes that both keep
+     * Starts a comparison with a compact summary of the sender's records. Also shows that the sender is alive.
+     * @param interests the digest of the set of scopes that the sender replicates
+     * @param known the digest of the set of scopes that the receiver has announced to the sender; empty if it has announced none
+     * @param digest the digest of the sender's records in all scopes that both nodes replicate
      */
     record Summary(Bytes interests, Bytes known, Bytes digest) implements GossipMessage {}
 
-    /** The answer to a summary with whose digest the sender agrees. */
+    /**
+     * Confirms that the digest in a received summary matches the sender's own digest.
+     */
     record Agreed(Bytes digest) implements GossipMessage {}
 
     /**
-     * The scopes that the sender keeps, in a range of scope hashes.
-     *
-     * @param all the sender keeps every scope; the range then says nothing
-     * @param whole the digest over all that it keeps, of any range
-     * @param after {@value #SHORT_SIZE} bytes, as {@code upTo}
-     * @param hashes {@value #SHORT_SIZE} bytes for each scope
+     * Announces the scopes that the sender replicates within a range of scope hashes.
+     * @param all whether the sender replicates every scope, in which case the range is ignored
+     * @param whole the digest of all the sender's scopes, regardless of the range
+     * @param after the lower bound of the range; {@value #SHORT_SIZE} bytes, like {@code upTo}
+     * @param hashes the scope hashes, {@value #SHORT_SIZE} bytes each
      */
     record Interests(
             boolean all, Bytes whole, @Nullable Bytes after, @Nullable Bytes upTo, Bytes hashes)
             implements GossipMessage {}
 
     /**
-     * What the sender holds, in buckets by the first bits of hashes: of one scope by slots; without
-     * a scope, of all that both keep by scopes.
-     *
-     * @param bits there are two to the power of this many buckets
-     * @param first the bucket that the first digest is of
-     * @param digests {@value #SHORT_SIZE} bytes for each of consecutive buckets
+     * Digests of the sender's records, grouped into buckets by leading hash bits. With a scope, the buckets contain the slots of that scope. Without a scope, they contain the scopes that both nodes replicate.
+     * @param bits the number of hash bits; there are 2^bits buckets
+     * @param first the index of the bucket that the first digest belongs to
+     * @param digests the digests of consecutive buckets, {@value #SHORT_SIZE} bytes each
      */
     record Buckets(@Nullable Scope scope, int bits, int first, Bytes digests)
             implements GossipMessage {
-        /** There are no more buckets than this many bits make. */
+        /**
+         * The maximum number of hash bits that select a bucket.
+         */
         public static final int BITS_MAX = 10;
     }
 
     /**
-     * Of the scopes that both keep all of which the sender holds something, in a range of scope
-     * hashes.
-     *
-     * @param after {@value #SHORT_SIZE} bytes, as {@code upTo}
+     * Lists the digests of the sender's non-empty scopes that both nodes replicate, within a range of scope hashes.
+     * @param after the lower bound of the range; {@value #SHORT_SIZE} bytes, like {@code upTo}
      */
     record Digests(@Nullable Bytes after, @Nullable Bytes upTo, List<ScopeDigest> scopes)
             implements GossipMessage {
@@ -72,10 +71,14 @@ public sealed interface GossipMessage {
         }
     }
 
-    /** A digest over all records held of one scope; equal digests are equal sets. */
+    /**
+     * The digest of all stored records in one scope. Equal digests imply equal records.
+     */
     record ScopeDigest(Scope scope, Bytes digest) {}
 
-    /** All that the sender holds in a range of slot hashes of one scope. */
+    /**
+     * Lists all of the sender's records in one scope within a range of slot hashes.
+     */
     record Listing(Scope scope, @Nullable Bytes after, @Nullable Bytes upTo, List<Held> held)
             implements GossipMessage {
         public Listing {
@@ -83,17 +86,23 @@ public sealed interface GossipMessage {
         }
     }
 
-    /** One record in a listing. A slot with a proof of equivocation is listed twice. */
+    /**
+     * One record in a listing. A slot with two conflicting records of the same version is listed twice.
+     */
     record Held(Bytes slot, Version version, Bytes hash) {}
 
-    /** Records, each in the bytes that {@link RecordCodec#parse} reads. */
+    /**
+     * Transfers records, each in the encoding that {@link RecordCodec#parse} reads.
+     */
     record Push(List<Bytes> records) implements GossipMessage {
         public Push {
             records = List.copyOf(records);
         }
     }
 
-    /** The slots of one scope of which the sender wants what the receiver holds. */
+    /**
+     * Requests the receiver's records for the given slots of one scope.
+     */
     record Pull(Scope scope, List<Bytes> slots) implements GossipMessage {
         public Pull {
             slots = List.copyOf(slots);
@@ -101,7 +110,7 @@ public sealed interface GossipMessage {
     }
 
     /**
-     * The sender has left its direct path to the receiver, who may not know yet that it is dead.
+     * Notifies the receiver that the sender has stopped using their direct path, because the receiver may not have detected the failure yet.
      */
     record Detour() implements GossipMessage {}
 }

@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The sizes of encoded gossip, found without encoding it: budgets are counted for each message. */
+/**
+ * Computes the encoded size of a gossip message without encoding it, because every message is charged to a send budget.
+ */
 final class GossipSize {
     private static final int TAG = 1;
 
@@ -74,7 +76,9 @@ final class GossipSize {
         return scope == null ? 0 : nested(scope.toString().getBytes(StandardCharsets.UTF_8).length);
     }
 
-    /** A field that is left out when it is empty. */
+    /**
+     * Returns the encoded size of a bytes field, which protobuf omits if it is empty.
+     */
     private static int bytes(@Nullable Bytes value) {
         return value == null || value.size() == 0 ? 0 : nested(value.size());
     }

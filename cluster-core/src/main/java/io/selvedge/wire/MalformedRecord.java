@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.wire;
 
-/** That bytes which arrived are not a record, or not a datagram about records, and where. */
+/**
+ * Thrown when received bytes are not a valid record or message. Identifies the invalid field.
+ */
 public final class MalformedRecord extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -13,7 +15,9 @@ public final class MalformedRecord extends Exception {
         this.field = field;
     }
 
-    /** The path of the field at fault, as in {@code endpoint.port}. */
+    /**
+     * Returns the path of the invalid field, for example {@code endpoint.port}.
+     */
     public String field() {
         return field;
     }

@@ -42,9 +42,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What records say, to bytes and back, field by field. */
+/**
+ * Encodes and decodes record payloads, validating each field.
+ */
 final class PayloadCodec {
-    /** The smallest datagram that every IPv4 host takes (RFC 791). */
+    /**
+     * The datagram size that every IPv4 host must accept (RFC 791).
+     */
     private static final int MTU_MIN = 576;
 
     private PayloadCodec() {}
@@ -161,7 +165,8 @@ final class PayloadCodec {
                 switch (proto.getCloudCni()) {
                     case "" -> Cni.SELVEDGE;
                     case "flannel" -> Cni.FLANNEL;
-                    // Also what newer versions know: beside Calico a node touches least.
+                    // Treat plugins from newer versions as Calico, for which a node changes the
+                    // least on its host.
                     default -> Cni.CALICO;
                 };
         return new CloudNetwork(
@@ -177,7 +182,7 @@ final class PayloadCodec {
                     WireFields.addresses(
                             "settings.connectors.public_addresses", proto.getPublicAddressesList());
             if (connectors.put(node, addresses) != null) {
-                throw new MalformedRecord("settings.connectors", "names " + node + " twice");
+                throw new MalformedRecord("settings.connectors", "lists " + node + " twice");
             }
         }
         return connectors;
@@ -238,7 +243,9 @@ final class PayloadCodec {
         return WireFields.bytes(proto.getPossession());
     }
 
-    /** A role that only newer versions know is left out: the node still is what is known of it. */
+    /**
+     * Decodes the roles of a node. Roles from newer versions are ignored, so that the known roles still apply.
+     */
     private static SortedSet<Role> roles(List<String> names) {
         var roles = new TreeSet<Role>();
         for (var role : Role.values()) {

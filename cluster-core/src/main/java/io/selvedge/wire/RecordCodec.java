@@ -15,27 +15,30 @@ import io.selvedge.wire.proto.SignedRecordProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records to bytes and back. Reading looks at size, head and shape; it proves no signature. What
- * this version does not know (a field of the body, a type) stays in the body's bytes, which travel
- * on as they came; only fields beside the body, which no signature covers, are left behind.
+ * Encodes and decodes signed records. Parsing validates the size, header and structure, but not the signature. Unknown types and unknown fields in the body are preserved, because the body is forwarded byte for byte. Unknown fields outside the signed body are dropped.
  */
 public final class RecordCodec {
-    /** No record is larger, with its signature and framing. */
+    /**
+     * The maximum size of a record in bytes, including its signature and framing.
+     */
     public static final int RECORD_SIZE_MAX = 16 * 1024;
 
-    /** An Ed25519 signature (RFC 8032). */
+    /**
+     * The size of an Ed25519 signature in bytes (RFC 8032).
+     */
     public static final int SIGNATURE_SIZE = 64;
 
     private RecordCodec() {}
 
     /**
-     * A record taken apart.
-     *
-     * @param body what the signature covers, exactly as it arrived
+     * The fields of a parsed record.
+     * @param body the signed bytes, exactly as they were received
      */
     public record Parts(Header header, Bytes payload, Bytes body, Bytes signature) {}
 
-    /** The bytes to be signed. */
+    /**
+     * Encodes a header and payload as the record body, which is the input to the signature.
+     */
     public static Bytes body(Header header, Bytes payload) {
         var head =
                 HeaderProto.newBuilder()
@@ -51,7 +54,9 @@ public final class RecordCodec {
         return Bytes.of(body.build().toByteArray());
     }
 
-    /** The bytes that travel and rest. */
+    /**
+     * Encodes a body and its signature as a record, as it is sent on the wire and stored on disk.
+     */
     public static Bytes record(Bytes body, Bytes signature) {
         return Bytes.of(
                 SignedRecordProto.newBuilder()
@@ -64,7 +69,7 @@ public final class RecordCodec {
     public static Parts parse(Bytes record) throws MalformedRecord {
         if (record.size() > RECORD_SIZE_MAX) {
             throw new MalformedRecord(
-                    "record", "has %d bytes; at most %d".formatted(record.size(), RECORD_SIZE_MAX));
+                    "record", "has %d bytes; the limit is %d".formatted(record.size(), RECORD_SIZE_MAX));
         }
         try {
             var signed = SignedRecordProto.parseFrom(record.toArray());
@@ -84,7 +89,9 @@ public final class RecordCodec {
         return PayloadCodec.encode(payload);
     }
 
-    /** What a record says; null when this version does not know the type. */
+    /**
+     * Decodes a payload. Returns null if the record type is unknown to this version.
+     */
     public static @Nullable Payload payload(RecordType type, Bytes payload) throws MalformedRecord {
         try {
             return PayloadCodec.decode(type, payload.toArray());
@@ -93,7 +100,9 @@ public final class RecordCodec {
         }
     }
 
-    /** The same, of the whole body. */
+    /**
+     * Decodes the payload inside a record body. Returns null if the record type is unknown to this version.
+     */
     public static @Nullable Payload payloadOf(RecordType type, Bytes body) throws MalformedRecord {
         try {
             return PayloadCodec.decode(

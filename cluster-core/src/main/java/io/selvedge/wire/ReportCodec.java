@@ -23,9 +23,11 @@ import io.selvedge.wire.proto.TunnelProto;
 import java.time.Instant;
 import java.util.List;
 
-/** Reports to bytes and back, as they rest on disk and travel. */
+/**
+ * Encodes and decodes reports in the format used on disk and on the wire.
+ */
 public final class ReportCodec {
-    // Numbered by order, from 1: constants are only ever added behind the last.
+    // The wire number of a constant is its ordinal plus 1, so new constants must be appended.
     private static final List<Report.Stage> STAGES = List.of(Report.Stage.values());
     private static final List<Report.Way> WAYS = List.of(Report.Way.values());
     private static final List<Report.Gap.Why> WHYS = List.of(Report.Gap.Why.values());
@@ -39,7 +41,9 @@ public final class ReportCodec {
         return Bytes.of(proto(reported).toByteArray());
     }
 
-    /** What this version does not know becomes {@link Report.Unknown}, and goes on as it came. */
+    /**
+     * Decodes a report. A type unknown to this version becomes {@link Report.Unknown}, which is forwarded unchanged.
+     */
     public static TimestampedReport decode(Bytes bytes) throws MalformedRecord {
         try {
             var proto = ReportedProto.parseFrom(bytes.toArray());
@@ -103,7 +107,7 @@ public final class ReportCodec {
                                     .setWhy(WHYS.indexOf(why) + 1)
                                     .setNumbers(numbers)
                                     .setSince(hlc(since)));
-            case Report.Unknown _ -> throw new AssertionError("is bytes already");
+            case Report.Unknown _ -> throw new AssertionError("unknown reports are already encoded");
         }
         return proto.build();
     }
@@ -129,7 +133,9 @@ public final class ReportCodec {
                 cause(proto.getCause()));
     }
 
-    /** A stage or way that is new is none that can be mistaken for an old one. */
+    /**
+     * Decodes a tunnel report. A stage or path from a newer version yields {@link Report.Unknown}, so that it is not mistaken for a known value.
+     */
     private static Report tunnel(TunnelProto proto, Bytes raw) throws MalformedRecord {
         boolean known =
                 WireFields.number("stage", proto.getStage(), 1, Integer.MAX_VALUE) <= STAGES.size()

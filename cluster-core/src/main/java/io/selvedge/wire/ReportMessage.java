@@ -7,53 +7,62 @@ import io.selvedge.model.RecordKey;
 import io.selvedge.model.TimestampedReport;
 import java.util.List;
 
-/** What a node and a gateway say to each other about reports; one message a datagram. */
+/**
+ * A message of the protocol that delivers reports from a node to a gateway in the cloud. Each datagram contains one message.
+ */
 public sealed interface ReportMessage {
-    /** From a node that reports. */
+    /**
+     * A message from a reporting node to a gateway.
+     */
     sealed interface FromNode extends ReportMessage {}
 
-    /** From a gateway, about one node's reports. */
+    /**
+     * A message from a gateway to a reporting node.
+     */
     sealed interface FromGateway extends ReportMessage {
-        /** The record key of the node that it is for. */
+        /**
+         * Returns the record key of the node that the message is addressed to.
+         */
         RecordKey node();
 
-        /** By the gateway's clock. */
+        /**
+         * Returns the current time of the gateway's hybrid logical clock.
+         */
         Hlc now();
     }
 
     /**
-     * Asks for an epoch in which no number was ever given.
-     *
-     * @param nonce of this asking; the answer has it
-     * @param former the epoch of the reports that rest on the node's disk; 0 when there are none
+     * Requests a new epoch in which no report sequence number has been used yet.
+     * @param nonce identifies this request; the reply repeats it
+     * @param previousEpoch the epoch of the reports on the node's disk; 0 if there are none
      */
     record Hello(long nonce, long former) implements FromNode {}
 
     /**
-     * Consecutive reports of an epoch.
-     *
-     * @param base the lowest number that the node still has
-     * @param first the number of the first report
+     * A batch of consecutive reports from one epoch.
+     * @param base the lowest sequence number that the node still stores
+     * @param first the sequence number of the first report in the batch
      */
     record Batch(long epoch, long base, long first, List<TimestampedReport> reports)
             implements FromNode {
         public Batch {
             reports = List.copyOf(reports);
             if (epoch < 1 || base < 1 || first < base || reports.isEmpty()) {
-                throw new IllegalArgumentException("a batch has reports, numbered from its base");
+                throw new IllegalArgumentException("a batch must be non-empty, with epoch >= 1 and first >= base >= 1");
             }
         }
     }
 
     /**
-     * Answers a {@link Hello}: from now on only this epoch is taken.
-     *
-     * @param formerUpTo the last number taken of the former epoch; 0 when none was
-     * @param first whether nothing was ever taken of this node
+     * Replies to a {@link Hello} with the new epoch. Only reports from this epoch are accepted from now on.
+     * @param previousUpTo the last sequence number accepted in the previous epoch; 0 if there was none
+     * @param first whether no report has ever been accepted from this node
      */
     record Welcome(RecordKey node, long nonce, long epoch, long formerUpTo, boolean first, Hlc now)
             implements FromGateway {}
 
-    /** All numbers of the epoch up to this one are journaled, and safe to forget. */
+    /**
+     * Acknowledges that all reports of the epoch up to {@code upTo} are journaled, so that the node can delete them.
+     */
     record Ack(RecordKey node, long epoch, long upTo, Hlc now) implements FromGateway {}
 }

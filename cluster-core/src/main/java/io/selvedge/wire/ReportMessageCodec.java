@@ -13,9 +13,13 @@ import io.selvedge.wire.proto.HelloProto;
 import io.selvedge.wire.proto.ReportMessageProto;
 import io.selvedge.wire.proto.WelcomeProto;
 
-/** The messages between nodes and gateways to bytes and back. */
+/**
+ * Encodes and decodes the report messages that nodes and gateways exchange.
+ */
 public final class ReportMessageCodec {
-    /** What a batch takes beside its reports, at most, and each report beside itself. */
+    /**
+     * The maximum framing overhead of a batch in bytes. The next constant is the additional overhead per report.
+     */
     public static final int BATCH_OVERHEAD = 40;
 
     public static final int REPORT_OVERHEAD = 3;
@@ -35,7 +39,7 @@ public final class ReportMessageCodec {
                 case WELCOME -> welcome(proto.getWelcome());
                 case ACK -> ack(proto.getAck());
                 case MESSAGE_NOT_SET ->
-                        throw new MalformedRecord("report", "says nothing that is known here");
+                        throw new MalformedRecord("report", "unknown message type");
             };
         } catch (InvalidProtocolBufferException notProtobuf) {
             throw new MalformedRecord("report", String.valueOf(notProtobuf.getMessage()));

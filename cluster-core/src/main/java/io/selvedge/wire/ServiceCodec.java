@@ -28,11 +28,15 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** What records say of services, their pods and the ways to them, to bytes and back. */
+/**
+ * Encodes and decodes the record payloads for services, local pods and peer latencies.
+ */
 final class ServiceCodec {
     private static final int PORT_MAX = 0xffff;
 
-    /** By their numbers on the wire. */
+    /**
+     * The pod conditions, indexed by their numbers on the wire.
+     */
     private static final List<Condition> CONDITIONS =
             List.of(Condition.READY, Condition.DRAINING, Condition.UNREADY);
 
@@ -73,7 +77,7 @@ final class ServiceCodec {
                         proto.getAffinitySeconds(),
                         0,
                         Integer.MAX_VALUE),
-                // One that only newer versions know falls back to the plainest.
+                // A distribution from a newer version falls back to EVEN.
                 proto.getDistribution().equals("nearest")
                         ? Distribution.NEAREST
                         : Distribution.EVEN,

@@ -15,7 +15,9 @@ import io.selvedge.wire.proto.RosterProto;
 import io.selvedge.wire.proto.SitesProto;
 import io.selvedge.wire.proto.TrustBundleProto;
 
-/** What records of trust say (whom to trust, whom no more, what lives), to bytes and back. */
+/**
+ * Encodes and decodes the record payloads for trust bundles, revocations and rosters.
+ */
 final class TrustCodec {
     private TrustCodec() {}
 
@@ -78,13 +80,15 @@ final class TrustCodec {
         return new Authority(new RecordKey(key), limits(proto));
     }
 
-    /** Limits that are missing, or of a kind not known here, are refused: none is too many. */
+    /**
+     * Decodes the constraints of an authority. Missing or unknown constraints are rejected, because ignoring them would give the authority too much power.
+     */
     private static AuthorityConstraints limits(AuthorityProto proto) throws MalformedRecord {
         return switch (proto.getLimitsCase()) {
             case EVERYTHING -> new AuthorityConstraints.Everything();
             case OF_SITES -> sites(proto.getOfSites());
             case LIMITS_NOT_SET ->
-                    throw new MalformedRecord("trust.authorities.limits", "are not known");
+                    throw new MalformedRecord("trust.authorities.limits", "are missing or of an unknown kind");
         };
     }
 

@@ -17,22 +17,30 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
-/** Single fields as they arrive, each checked and named in what is thrown. */
+/**
+ * Converts and validates individual protobuf fields. Every exception names the invalid field.
+ */
 final class WireFields {
-    /** Long enough for any name of Kubernetes with a prefix, short enough for a datagram. */
+    /**
+     * The maximum length of a text field. It fits any prefixed Kubernetes name and is still small enough for a datagram.
+     */
     static final int NAME_SIZE_MAX = 320;
 
     private static final byte[] V4_MAPPED = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, -1, -1};
 
     private WireFields() {}
 
-    /** How one element of a repeated field is read. */
+    /**
+     * Decodes one element of a repeated field.
+     */
     @FunctionalInterface
     interface Reader<F, T> {
         T read(String field, F value) throws MalformedRecord;
     }
 
-    /** What the model makes of a value; the model's refusal becomes the field's. */
+    /**
+     * Constructs a model value, converting an {@link IllegalArgumentException} into a {@link MalformedRecord} for the field.
+     */
     static <T> T checked(String field, Supplier<T> value) throws MalformedRecord {
         try {
             return value.get();
@@ -47,7 +55,7 @@ final class WireFields {
 
     static Bytes bytes(String field, ByteString value, int size) throws MalformedRecord {
         if (value.size() != size) {
-            throw new MalformedRecord(field, "has %d bytes, not %d".formatted(value.size(), size));
+            throw new MalformedRecord(field, "has %d bytes, expected %d".formatted(value.size(), size));
         }
         return bytes(value);
     }
@@ -60,7 +68,7 @@ final class WireFields {
         if (value < min || value > max) {
             throw new MalformedRecord(
                     field,
-                    "%s is not within %d to %d"
+                    "%s is outside the range %d to %d"
                             .formatted(Integer.toUnsignedString(value), min, max));
         }
         return value;
@@ -84,7 +92,7 @@ final class WireFields {
         if (value.length() > NAME_SIZE_MAX) {
             throw new MalformedRecord(
                     field,
-                    "has %d characters; at most %d".formatted(value.length(), NAME_SIZE_MAX));
+                    "has %d characters; the limit is %d".formatted(value.length(), NAME_SIZE_MAX));
         }
         return value;
     }
@@ -94,21 +102,25 @@ final class WireFields {
         return checked(field, () -> Subject.parse(value));
     }
 
-    /** A scope has one spelling only, or one scope would be several digests. */
+    /**
+     * Parses a scope and requires its canonical form, because alternative spellings would produce different digests.
+     */
     static Scope scope(String field, String value) throws MalformedRecord {
         text(field, value);
         var scope = checked(field, () -> Scope.parse(value));
         if (!scope.toString().equals(value) || value.endsWith(":")) {
-            throw new MalformedRecord(field, "'" + value + "' is not a scope");
+            throw new MalformedRecord(field, "'" + value + "' is not a valid scope");
         }
         return scope;
     }
 
-    /** An address has one spelling only: IPv4 is never sent as IPv4-mapped IPv6. */
+    /**
+     * Parses an IP address and requires its canonical form: IPv4-mapped IPv6 addresses are rejected.
+     */
     static IpAddress address(String field, ByteString value) throws MalformedRecord {
         byte[] bytes = value.toByteArray();
         if (bytes.length == 16 && Arrays.equals(bytes, 0, 12, V4_MAPPED, 0, 12)) {
-            throw new MalformedRecord(field, "is IPv4 in 16 bytes; IPv4 travels in 4");
+            throw new MalformedRecord(field, "is an IPv4-mapped IPv6 address; IPv4 addresses must be encoded in 4 bytes");
         }
         return checked(field, () -> IpAddress.of(bytes));
     }

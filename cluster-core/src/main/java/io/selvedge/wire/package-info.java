@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The bytes of records and of gossip: the only package that knows the protobuf classes. Maps them
- * by hand to values of {@code model}; trusts nothing that arrives. Knows no keys, no I/O, no clock.
- * {@link io.selvedge.wire.RecordCodec} and {@link io.selvedge.wire.GossipCodec} are the ways in.
+ * The wire format of records, gossip and reports. This is the only package that uses the protobuf classes. It maps them to {@code model} values and validates all input, and it does not use private keys, I/O or clocks. Start with {@link io.selvedge.wire.RecordCodec} and {@link io.selvedge.wire.GossipCodec}.
  */
 @NullMarked
 package io.selvedge.wire;

@@ -8,7 +8,9 @@ import io.selvedge.replication.index.RecordSet.Merged;
 import io.selvedge.wire.MalformedRecord;
 import org.junit.jupiter.api.Test;
 
-/** Each benchmark does what its name says, so that its figure is of that. */
+/**
+ * Checks that each JMH benchmark exercises the operation that it is named after.
+ */
 class BenchmarksTest {
     @Test
     void merge() {

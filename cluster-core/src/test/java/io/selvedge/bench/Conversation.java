@@ -22,7 +22,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * An edge and the connector, in one thread and without a network: they talk until both are done.
+ * An edge and a connector that exchange gossip messages in one thread, without a network.
  */
 final class Conversation {
     private static final Subject CONNECTOR = LargeFabric.subject(0);
@@ -36,7 +36,9 @@ final class Conversation {
     private Instant now = Instant.EPOCH;
     private long version = 1;
 
-    /** A message under way. */
+    /**
+     * A message in flight.
+     */
     private record Posted(Subject from, Gossip.Send send) {}
 
     Conversation(LargeFabric fabric) {
@@ -68,7 +70,9 @@ final class Conversation {
                 random);
     }
 
-    /** Whether the two hold the same, the last change too, and know it. */
+    /**
+     * Returns whether both nodes store the same records, including the latest change, and consider themselves in sync.
+     */
     boolean agree() {
         var moved = fabric.endpoint(2, version).header();
         return moved.version().equals(edge.records().highestOf(moved.writer()))
@@ -77,7 +81,9 @@ final class Conversation {
                 && edge.records().equals(connector.records());
     }
 
-    /** Two ticks, in which both ask; returns how many messages they exchange. */
+    /**
+     * Runs two ticks, in which each node polls the other, and returns the number of messages exchanged.
+     */
     int ask() {
         return tick() + tick();
     }
@@ -89,7 +95,9 @@ final class Conversation {
         return deliver();
     }
 
-    /** As {@link #ask}, after the connector has learned of a version that it is handed. */
+    /**
+     * Publishes a new record version on the connector, and then behaves like {@link #ask}.
+     */
     int changeAndAsk() {
         var moved = fabric.endpoint(2, ++version);
         var published = new Gossip.Published(HeldRecords.signed(List.of(moved)));

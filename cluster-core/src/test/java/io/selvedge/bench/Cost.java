@@ -13,8 +13,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * A benchmark: microseconds a call takes one thread, on the compiler and the collector that nodes
- * run with. Short, so that all of them end within three minutes.
+ * Shared JMH settings: measures the average time per call in microseconds on one thread, with the JIT compiler and garbage collector that nodes use. The iterations are short, so that all benchmarks finish within three minutes.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -5,13 +5,17 @@ package io.selvedge.bench;
 import io.selvedge.model.Bytes;
 import org.openjdk.jmh.annotations.Benchmark;
 
-/** What it costs to compare records with a neighbour: an edge in a Community of 100. */
+/**
+ * Measures the cost of comparing records with a neighbour, on an edge in a Community of 100 nodes.
+ */
 public class DigestBenchmark extends Cost {
     private final LargeFabric fabric = new LargeFabric(10_000, 100);
     private final HeldRecords held = new HeldRecords(fabric);
     private final Conversation conversation = new Conversation(fabric);
 
-    /** The digest of one scope, with the merge that made it necessary. */
+    /**
+     * Merges a new record version and recomputes the digest of its scope.
+     */
     @Benchmark
     public Bytes ofAScopeAfterAChange() {
         var next = held.next();
@@ -19,13 +23,17 @@ public class DigestBenchmark extends Cost {
         return held.records().digest(next.scope());
     }
 
-    /** An edge and a connector that hold the same: one digest over all, from memory. */
+    /**
+     * Exchanges the cached overall digest between an edge and a connector that store the same records.
+     */
     @Benchmark
     public int exchangedByTwoThatAgree() {
         return conversation.ask();
     }
 
-    /** A record is made, pushed, merged, and agreed upon by a digest over 103 scopes. */
+    /**
+     * Creates, pushes and merges a record, and then compares the digest over 103 scopes.
+     */
     @Benchmark
     public int exchangedAfterAChange() {
         return conversation.changeAndAsk();

@@ -13,8 +13,7 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * What an edge holds, and a peer's endpoint that moves on and on: after the last of its versions
- * everything begins anew, from a copy.
+ * The records of an edge, and successive versions of one peer's endpoint record to merge into them. After the last version, the record set is reset to its initial content.
  */
 final class HeldRecords {
     private static final int VERSIONS = 1_024;
@@ -32,7 +31,9 @@ final class HeldRecords {
         }
     }
 
-    /** A signer whose signatures nobody could verify: merging and comparing never do. */
+    /**
+     * A signer that produces all-zero signatures. Merging and comparing never verify signatures.
+     */
     private record Unsigned(RecordKey key) implements Signer {
         @Override
         public Bytes sign(Bytes bytes) {
@@ -51,7 +52,9 @@ final class HeldRecords {
         return now;
     }
 
-    /** The next version, of which nothing is held. */
+    /**
+     * Returns the next version of the endpoint record, which has not been merged yet.
+     */
     SignedRecord next() {
         if (next == versions.size()) {
             next = 0;

@@ -23,8 +23,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The records of a fabric of many edges in Communities of equal size. Node 0 is the connector; ten
- * neighbours by number are a site, and a Community spans ten sites.
+ * Generates the records of a fabric with many edges in Communities of equal size. Node 0 is the connector. Every ten consecutive edges form a site, so a Community of 100 edges spans ten sites.
  */
 final class LargeFabric {
     static final RecordKey AUTHORITY = key(0x00ff_ffff);
@@ -41,22 +40,30 @@ final class LargeFabric {
         return new Subject("plant", "uid-%05d".formatted(number));
     }
 
-    /** What a connector holds: everything. */
+    /**
+     * Returns the view of a connector, which contains all records.
+     */
     View all() {
         return View.of(statements(), AUTHORITY);
     }
 
-    /** What an edge holds: the connector, and the members of its own Community, the first. */
+    /**
+     * Returns the view of an edge in the first Community, which contains the connector and the members of that Community.
+     */
     View ofEdge() {
         return View.of(statementsOfEdge(), AUTHORITY);
     }
 
-    /** The scope of a node after its endpoint moved. */
+    /**
+     * Returns the records in a node's scope after its endpoint has changed.
+     */
     Map<Scope, List<DecodedRecord>> moved(int number, long sequence) {
         return Map.of(new Scope.OfNode(subject(number)), node(number, 1, sequence));
     }
 
-    /** The scope of a node after the authority granted it anew. */
+    /**
+     * Returns the records in a node's scope after the authority has issued a new grant.
+     */
     Map<Scope, List<DecodedRecord>> granted(int number, long sequence) {
         return Map.of(new Scope.OfNode(subject(number)), node(number, sequence, 1));
     }
@@ -130,7 +137,9 @@ final class LargeFabric {
         return List.of(statement(node, AUTHORITY, scope, grant, granted), endpoint(number, moved));
     }
 
-    /** Where a node says it is; elsewhere in each version. */
+    /**
+     * Returns a node's endpoint record. Each version has a different address.
+     */
     DecodedRecord endpoint(int number, long version) {
         var addresses = List.of(address(0xc0a80000 + number), address(0x0b000000 + (int) version));
         return statement(

@@ -6,7 +6,9 @@ import io.selvedge.replication.index.RecordSet.Merged;
 import io.selvedge.replication.record.SignedRecord;
 import org.openjdk.jmh.annotations.Benchmark;
 
-/** What a record costs that arrives at an edge in a Community of 100, once it is verified. */
+/**
+ * Measures the cost of merging an already verified record, on an edge in a Community of 100 nodes.
+ */
 public class MergeBenchmark extends Cost {
     private final HeldRecords held = new HeldRecords(new LargeFabric(10_000, 100));
     private final SignedRecord old = held.next();

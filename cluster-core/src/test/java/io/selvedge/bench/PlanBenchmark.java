@@ -12,7 +12,9 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
-/** What planning costs in a fabric of 10,000 edges in Communities of 100. */
+/**
+ * Measures the cost of planning in a fabric of 10,000 edges in Communities of 100.
+ */
 public class PlanBenchmark extends Cost {
     private static final HostConfig DEFAULTS =
             new HostConfig(
@@ -28,7 +30,9 @@ public class PlanBenchmark extends Cost {
                     false,
                     List.of());
 
-    /** Whose plan: an edge of its own scopes, an edge that holds everything, the connector. */
+    /**
+     * The node that plans: an edge with only its own scopes, an edge with all records, or the connector.
+     */
     public enum Who {
         EDGE,
         EDGE_OF_ALL,

@@ -9,7 +9,9 @@ import io.selvedge.testing.TestKeys;
 import io.selvedge.wire.MalformedRecord;
 import org.openjdk.jmh.annotations.Benchmark;
 
-/** What it costs to read the endpoint of a node, and to know that the node wrote it. */
+/**
+ * Measures the cost of parsing a node's endpoint record and of verifying its signature.
+ */
 public class VerifyBenchmark extends Cost {
     private final RecordVerifier verifier = new RecordVerifier();
     private final SignedRecord endpoint = endpoint();

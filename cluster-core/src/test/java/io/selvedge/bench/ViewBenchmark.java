@@ -9,9 +9,13 @@ import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Setup;
 
-/** What believing costs in a fabric of 10,000 edges in Communities of 100. */
+/**
+ * Measures the cost of deriving the trusted view from records, in a fabric of 10,000 edges in Communities of 100.
+ */
 public class ViewBenchmark extends Cost {
-    /** Who believes: an edge holds 103 scopes, the connector 10,102. */
+    /**
+     * The node that derives the view. An edge stores 103 scopes, and the connector stores 10,102.
+     */
     public enum Who {
         EDGE,
         CONNECTOR

@@ -29,7 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Why node 1 reaches others, or does not (R3). */
+/**
+ * Tests the explanation of why node 1 can or cannot reach another node.
+ */
 class ExplainerTest {
     private static final long NOW = 1_000_000;
 
@@ -69,7 +71,7 @@ class ExplainerTest {
                 .extracting(Reached::link)
                 .containsExactly(Link.PROBES);
         assertThat(reached(explanation, Link.PATH).says())
-                .as("the same from both ends, so it names them")
+                .as("the text is the same on both nodes, so it includes both names")
                 .contains("node2 is reachable at ", "; node1 is behind NAT");
         assertThat(reached(explanation, Link.PROBES).says()).isEqualTo("answered 3 s ago");
     }
@@ -145,7 +147,9 @@ class ExplainerTest {
         assertThat(broken.fix()).isEqualTo("nothing answers at 10.99.2.2");
     }
 
-    /** The peer may well run; and health is told a moment later than paths. */
+    /**
+     * The peer may be running normally, and the health status is updated slightly later than the path status.
+     */
     @Test
     void whileTheReasonIsLookedForNobodyIsBlamed() {
         path("node2", PeerPath.State.DOWN, Way.NONE);
@@ -156,7 +160,9 @@ class ExplainerTest {
         assertThat(rootCause(explain("node2")).orElseThrow().fix()).isEqualTo(Explanation.SOUGHT);
     }
 
-    /** To see whether the peer runs would send people to the wrong machine. */
+    /**
+     * Advice to check whether the peer is running would send the operator to the wrong host.
+     */
     @ParameterizedTest
     @CsvSource({"FIREWALL, FILTER", "ROUTE, ROUTE", "NODE, PATH"})
     void whatKeepsATunnelFromStandingGoesBeforeThatThereIsNone(Step step, Link link) {

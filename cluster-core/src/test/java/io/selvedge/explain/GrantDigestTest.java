@@ -19,7 +19,7 @@ class GrantDigestTest {
     @Test
     void whoSharesACommunityWithAChangeIsConcernedAndSoIsTheCloud() {
         assertThat(GrantDigest.concerned(view, view(List.of(1, 2), List.of(3, 4))))
-                .as("node4 is told of the office, too")
+                .as("node4 is also a member of the office Community")
                 .extracting(Subject::uid)
                 .containsExactly("uid-000", "uid-001", "uid-002", "uid-003", "uid-004");
         assertThat(GrantDigest.concerned(view, view(List.of(1, 4), List.of(3, 4))))

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Real TLS between planes on loopback; the deadlines are generous because machines are busy. */
+/**
+ * Tests Akka cluster nodes that communicate over real TLS on loopback. The timeouts are long because test hosts can be busy.
+ */
 @Tag("cluster")
 class AkkaClusterManagerIT {
     private static final List<IpAddress> CLOUD = List.of(CLOUD1);
@@ -46,7 +48,9 @@ class AkkaClusterManagerIT {
         log.close();
     }
 
-    /** These edges never leave a cluster by its silence. */
+    /**
+     * In this test the edges never leave a cluster on their own just because it is unresponsive.
+     */
     @Test
     void edgesJoinTheCloudAndFollowItsRestartsEvenWithAnEdgeGone() throws Exception {
         var cloud = nodes.startCloud(EDGES);
@@ -125,7 +129,9 @@ class AkkaClusterManagerIT {
         awaitAllUp(fresh, edge);
     }
 
-    /** It can not remove what the cloud node was before, and would keep it out if it were asked. */
+    /**
+     * With its site neighbour down, the edge cannot remove the previous incarnation of the cloud node. The edge would therefore reject the restarted cloud node's join request.
+     */
     @Test
     void anEdgeWhoseNeighbourIsOffDoesNotKeepTheCloudOut() throws Exception {
         var cloud = nodes.startCloud(EDGES);
@@ -155,7 +161,9 @@ class AkkaClusterManagerIT {
         plane.update(CLOUD);
     }
 
-    /** Asks other sites for a sign of life more often than a metered link could bear. */
+    /**
+     * Shortens the heartbeat interval between sites to a value that would be too costly on a metered link.
+     */
     private static final class Impatient implements ClusterComponent {
         @Override
         public Config settings() {

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** I4: on the cluster plane a node speaks in its own name. */
+/**
+ * Tests that a node in the Akka cluster cannot send messages in the name of another node.
+ */
 class ArterySenderParserTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

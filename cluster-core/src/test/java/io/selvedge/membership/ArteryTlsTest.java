@@ -21,7 +21,9 @@ import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node of the cluster plane says to who dials it. */
+/**
+ * Tests the TLS handshake that an Akka cluster node offers to clients.
+ */
 class ArteryTlsTest {
     @TempDir private Path folder;
 
@@ -50,7 +52,7 @@ class ArteryTlsTest {
             var own = new CaMismatchDetector(nodes.stores(nodes.authority, EDGE1));
             var other = new CaMismatchDetector(nodes.stores(TestNodes.newAuthority(), EDGE1));
             var door = new InetSocketAddress(CLOUD1.toInetAddress(), settings.port());
-            assertThat(other.answersAt(door)).as("nobody is there").isFalse();
+            assertThat(other.answersAt(door)).as("nothing is listening yet").isFalse();
             var system =
                     ActorSystem.create(
                             "selvedge", ClusterConfig.render(settings, ClusterComponent.NONE));

@@ -80,7 +80,9 @@ class ClusterConfigTest {
         }
     }
 
-    /** Akka reads addresses back from their texts, which are URIs. */
+    /**
+     * Akka parses addresses from their string form, which is a URI.
+     */
     @Test
     void aNodeMayHaveAnAddressOfIpv6() throws Exception {
         try (var nodes = new TestNodes(folder)) {

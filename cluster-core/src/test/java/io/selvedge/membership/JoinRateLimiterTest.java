@@ -43,7 +43,7 @@ class JoinRateLimiterTest {
                 ConfigFactory.parseString(
                                 "akka { actor { provider = cluster, typed.library-extensions = [] }, remote.artery.canonical { hostname = 127.0.0.1, port = 0 } }")
                         .withFallback(ConfigFactory.defaultReference());
-        var system = ActorSystem.create("paced", new Mailboxes(_ -> {}).setup(config));
+        var system = ActorSystem.create("limited", new Mailboxes(_ -> {}).setup(config));
         try {
             var asker = new TestKit(system);
             var daemon = Cluster.get(system).clusterCore();

@@ -15,7 +15,9 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.slf4j.LoggerFactory;
 
-/** What the planes logged, with causes: the only trace of an attempt that came to nothing. */
+/**
+ * Captures log messages and their exception causes. The log is the only evidence of a failed join or connection attempt.
+ */
 final class LogCount extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private final Queue<String> lines = new ConcurrentLinkedQueue<>();
     private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
@@ -27,7 +29,9 @@ final class LogCount extends AppenderBase<ILoggingEvent> implements AutoCloseabl
         start();
     }
 
-    /** Waits until so many lines match. */
+    /**
+     * Waits up to 60 s until at least {@code times} lines match the regular expression.
+     */
     void await(String regex, int times) {
         var pattern = Pattern.compile(regex);
         Awaitility.await()

@@ -30,7 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Nodes that ask each other over real TLS on loopback. */
+/**
+ * Tests queries between nodes over real TLS on loopback.
+ */
 @Tag("cluster")
 class RemoteQueryServiceIT {
     @TempDir private Path folder;
@@ -53,16 +55,16 @@ class RemoteQueryServiceIT {
         nodes.start(
                 nodes.edge(EDGE1, "plant-a"),
                 new RemoteQueryService(
-                        (asker, line) -> asker.equals(CLOUD1) ? asker + " said " + line : ""));
+                        (asker, line) -> asker.equals(CLOUD1) ? asker + " sent " + line : ""));
         await().atMost(Duration.ofSeconds(30))
                 .ignoreExceptions()
                 .untilAsserted(
-                        () -> assertThat(ask(cloud, EDGE1, 2)).isEqualTo("127.0.77.10 said hello"));
+                        () -> assertThat(ask(cloud, EDGE1, 2)).isEqualTo("127.0.77.10 sent hello"));
         await().until(() -> !other.uptime().isZero());
         assertThatThrownBy(() -> ask(other, EDGE1, 2)).isInstanceOf(CompletionException.class);
         assertThatThrownBy(() -> ask(cloud, EDGE3, 1)).isInstanceOf(CompletionException.class);
         assertThatThrownBy(() -> ask(cloud, EDGE3, 20))
-                .as("nobody waits twice for the dead")
+                .as("a second query to an unresponsive node fails fast")
                 .hasRootCauseInstanceOf(ConnectException.class);
     }
 

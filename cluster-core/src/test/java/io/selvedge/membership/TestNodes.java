@@ -20,7 +20,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/** Cluster planes on loopback addresses inside one JVM, all on one port of their own. */
+/**
+ * Starts Akka cluster nodes in one JVM. Each node has its own loopback address, and all use the same free port.
+ */
 final class TestNodes implements AutoCloseable {
     static final IpAddress CLOUD1 = IpAddress.parse("127.0.77.10");
     static final IpAddress EDGE1 = IpAddress.parse("127.0.77.11");
@@ -34,7 +36,9 @@ final class TestNodes implements AutoCloseable {
 
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    /** By a clock that is far ahead of this machine's: dates keep nobody apart. */
+    /**
+     * The issue time of certificates. It is far in the future, to verify that validity dates never prevent a connection.
+     */
     private static final Instant ISSUED = Instant.parse("2126-11-22T12:00:00Z");
 
     final CertificateAuthority authority = newAuthority();
@@ -90,7 +94,7 @@ final class TestNodes implements AutoCloseable {
     }
 
     /**
-     * {@code address status} of each member that the plane sees, an unreachable one in brackets.
+     * Returns the address and status of each member that the manager sees. Unreachable members are in parentheses.
      */
     static List<String> seenBy(AkkaClusterManager plane) {
         return plane.members().stream()
@@ -121,7 +125,9 @@ final class TestNodes implements AutoCloseable {
         }
     }
 
-    /** A cloud node that has tunnels to these edges. */
+    /**
+     * Starts a cloud node that has tunnels to the given edges.
+     */
     AkkaClusterManager startCloud(List<IpAddress> edges) throws IOException {
         var plane =
                 start(

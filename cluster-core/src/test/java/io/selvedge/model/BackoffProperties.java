@@ -12,7 +12,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
 
-/** Pauses that double, up to the longest. */
+/**
+ * Tests that the backoff delay doubles up to its maximum.
+ */
 class BackoffProperties {
     @Property
     void eachPauseIsTwiceTheOneBeforeOrTheLongest(

@@ -9,7 +9,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A sorted set compares by its order: what that does not tell apart would never be published. */
+/**
+ * Tests that the ordering of pods takes their state into account. A sorted set compares elements by their ordering, so a change that the ordering ignores would never be published.
+ */
 class SetsOfPodsTest {
     private static final IpAddress ADDRESS = IpAddress.parse("10.244.1.7");
 

@@ -55,7 +55,9 @@ class HealthProbeHistoryTest {
         assertThat(proofs.of(PEER, 10).health()).isEqualTo(Health.CARRIES);
     }
 
-    /** Whoever sends the probes may have ended, which says nothing of the way. */
+    /**
+     * The prober may have exited, so missing results give no information about the path.
+     */
     @Test
     void withoutNewsNothingIsKnown() {
         proofs.answered(PEER, 0);

@@ -21,8 +21,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * An initiator is often ahead of its responder, whose daemon then takes the connection that it
- * still has: both ends hold the tunnel, by different names (N3).
+ * Tests the matching of IKE SAs to planned connections. An initiator often applies a new plan before its responder, whose daemon then accepts the tunnel under the previous connection. Both ends then have the same tunnel under different names.
  */
 class ObservedPathsTest {
     private static final Plan INITIATOR = plan(1);
@@ -51,7 +50,9 @@ class ObservedPathsTest {
         assertThat(adopted(RESPONDER, narrower)).isEqualTo(narrower);
     }
 
-    /** The peer has moved: a tunnel to where it was may still stand, and lead nowhere. */
+    /**
+     * The peer has moved. A tunnel to its old address may still be established, but passes no traffic.
+     */
     @Test
     void anInitiatorAdoptsNoTunnelToAnotherPlace() {
         var planned = connection(INITIATOR, 2);
@@ -74,7 +75,9 @@ class ObservedPathsTest {
         return Objects.requireNonNull(planned.connection());
     }
 
-    /** Of the same keys, by another connection. */
+    /**
+     * Returns an IKE SA that has the same keys as the given connection, but a different connection name.
+     */
     private static IkeSa association(Connection now, IpAddress remote, SortedSet<Cidr> carried) {
         var name = now.name().substring(0, now.name().length() - 16) + "0123456789abcdef";
         return new IkeSa(

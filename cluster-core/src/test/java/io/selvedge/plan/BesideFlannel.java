@@ -23,8 +23,7 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * The records of a fabric whose cloud is Flannel's: node 0 is the connector, 1 a cloud agent, all
- * others are edges.
+ * Builds the records of a fabric whose cloud nodes use Flannel. Node 0 is the connector, node 1 is a cloud agent, and all other nodes are edges.
  */
 public final class BesideFlannel {
 
@@ -42,7 +41,9 @@ public final class BesideFlannel {
                     true,
                     List.of());
 
-    /** The cloud agent's. */
+    /**
+     * The host network of the cloud agent.
+     */
     public static final HostNetwork HOST =
             new HostNetwork(
                     new TreeSet<>(),
@@ -84,7 +85,9 @@ public final class BesideFlannel {
         return Fabrics.view(all);
     }
 
-    /** What {@link View#update} takes after an edge was granted anew. */
+    /**
+     * Returns the argument for {@link View#update} after an edge has received a new grant.
+     */
     public static Map<Scope, List<DecodedRecord>> regranted(int number, Cidr pods, boolean denied) {
         return Map.of(
                 new Scope.OfNode(Fabrics.subject(number)), List.of(grant(number, pods, denied, 2)));

@@ -21,7 +21,9 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The records of a small fabric that change, one at a time, in ways drawn from a seed. */
+/**
+ * Applies random changes to the records of a small fabric, one at a time. The seed determines the changes.
+ */
 final class Changing {
     private final Random random;
     private final int nodes;
@@ -39,7 +41,9 @@ final class Changing {
         return statements;
     }
 
-    /** Changes something; returns all statements of the scopes that changed. */
+    /**
+     * Applies one random change and returns all records of the affected scopes.
+     */
     Map<Scope, List<DecodedRecord>> change() {
         int index = random.nextInt(statements.size());
         var touched = statements.get(index);

@@ -18,7 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Plans beside another CNI (N8, N18). */
+/**
+ * Tests planning when the cloud nodes use another CNI plugin.
+ */
 class CloudPlannerTest {
 
     private static final String ROUTE = "edge 10.0.2.0/24 via 10.0.0.0 dev flannel.1 src 10.0.1.1";
@@ -74,7 +76,7 @@ class CloudPlannerTest {
                 .doesNotContainKey("open 10.0.2.0/24");
         assertThat(BesideFlannel.HOST.routed(plan(1, closed), Set.of()).ip()).containsKey(NOWHERE);
         assertThat(plan(2, closed).relay().keySet())
-                .as("its tunnel")
+                .as("the edge keeps its tunnel")
                 .isEqualTo(plan(2, view).relay().keySet());
     }
 

@@ -25,8 +25,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Fabrics for tests, record by record: node 0 is the connector, the others are edges. Statements
- * are as if verified.
+ * Builds the records of test fabrics. Node 0 is the connector, and the other nodes are edges. The records are unsigned and are treated as verified.
  */
 public final class Fabrics {
     public static final RecordKey AUTHORITY = key(255);
@@ -49,14 +48,18 @@ public final class Fabrics {
     private final Map<Integer, SortedSet<Integer>> backbone = new TreeMap<>();
     private long sequence;
 
-    /** How an edge is attached to the underlay. */
+    /**
+     * The type of an edge's attachment to the underlay network.
+     */
     public enum Attachment {
         NATED,
         PUBLIC,
         ANNOTATED
     }
 
-    /** One node to be: its site and attachment. */
+    /**
+     * The number, site and attachment of a node to create.
+     */
     public record NodeShape(int number, String site, Attachment attachment) {}
 
     public static Subject subject(int number) {
@@ -89,18 +92,24 @@ public final class Fabrics {
         return Cidr.parse("10.244.%d.0/24".formatted(octet(number)));
     }
 
-    /** Nodes beyond 255 share theirs, and are not for one fabric. */
+    /**
+     * Returns the address octet of a node. Nodes from 255 up share one octet, so a fabric may contain only one of them.
+     */
     private static int octet(int number) {
         return Math.min(number, 255);
     }
 
-    /** The records of a fabric with these edges and Communities (of node numbers). */
+    /**
+     * Returns the records of a fabric with the given edges and Communities. Members are given as node numbers.
+     */
     public static List<DecodedRecord> of(
             Collection<NodeShape> edges, Map<String, ? extends Collection<Integer>> communities) {
         return of(edges, communities, Map.of());
     }
 
-    /** The same with a backbone: whom each node's grant names, by numbers. */
+    /**
+     * Returns the records of a fabric that also has a backbone, given as the peer numbers in each node's grant.
+     */
     public static List<DecodedRecord> of(
             Collection<NodeShape> edges,
             Map<String, ? extends Collection<Integer>> communities,
@@ -115,7 +124,9 @@ public final class Fabrics {
         return fabric.statements;
     }
 
-    /** The same fabric, whose connectors run workers. */
+    /**
+     * Returns a copy of the records in which the connectors run IKE workers.
+     */
     public static List<DecodedRecord> withWorkers(List<DecodedRecord> statements) {
         return statements.stream()
                 .map(said ->
@@ -138,7 +149,9 @@ public final class Fabrics {
                 new ConnectorPorts(was.ports().udp(), was.ports().tcp(), true));
     }
 
-    /** The same fabric, where an edge is a second connector, and all take TCP at 443. */
+    /**
+     * Returns a copy of the records in which the given edge is a second connector, and all connectors accept TCP on port 443.
+     */
     public static List<DecodedRecord> withConnector(int number, List<DecodedRecord> statements) {
         return withRoles(number, List.of(Role.AGENT, Role.CONNECTOR), statements).stream()
                 .map(said ->
@@ -164,7 +177,9 @@ public final class Fabrics {
                 .toList();
     }
 
-    /** The same fabric, in which a node has other roles. */
+    /**
+     * Returns a copy of the records in which a node has the given roles.
+     */
     public static List<DecodedRecord> withRoles(
             int number, List<Role> roles, List<DecodedRecord> statements) {
         return statements.stream()
@@ -190,7 +205,9 @@ public final class Fabrics {
                 .toList();
     }
 
-    /** What a node says of itself. */
+    /**
+     * Returns a record that a node publishes about itself.
+     */
     public static DecodedRecord word(int number, Payload payload) {
         return statement(
                 subject(number), key(number), new Scope.OfNode(subject(number)), payload, 9_998);

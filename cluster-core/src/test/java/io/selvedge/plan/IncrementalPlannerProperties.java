@@ -23,7 +23,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
-/** A plan carried from view to view is the plan of each view. */
+/**
+ * Tests that an incrementally updated plan always equals the plan computed from scratch.
+ */
 class IncrementalPlannerProperties {
     private static final int NODES = 7;
     private static final int CHANGES = 25;
@@ -77,8 +79,8 @@ class IncrementalPlannerProperties {
         assertThat(removed).isTrue();
         var other = new IncrementalPlanner(Fabrics.subject(6), Fabrics.DEFAULTS);
         var ofOther = other.next(Fabrics.view(all));
-        assertThat(other.next(Fabrics.view(without))).as("of a stranger").isSameAs(ofOther);
-        assertThat(standing.next(Fabrics.view(without))).as("of a member").isNotEqualTo(before);
+        assertThat(other.next(Fabrics.view(without))).as("the changed node is not a peer").isSameAs(ofOther);
+        assertThat(standing.next(Fabrics.view(without))).as("the changed node is in the same Community").isNotEqualTo(before);
     }
 
     @Test
@@ -170,7 +172,8 @@ class IncrementalPlannerProperties {
                         assertThat(pairs.add(pair)).isTrue();
                     }
                 });
-        // Own, with each of six edges, and the 6 + 3 - 1 pairs of edges that share a Community.
+        // One pair for the connector itself, two for each of the six edges, and two for each of the
+        // 6 + 3 - 1 edge pairs that share a Community.
         assertThat(pairs).hasSize(1 + 2 * 6 + 2 * 8);
     }
 }

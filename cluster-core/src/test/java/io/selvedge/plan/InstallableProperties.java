@@ -24,8 +24,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
 /**
- * Whatever prefixes a fabric has, of one family or both, in one cluster CIDR or several: what is
- * planned can be installed (N3, N10).
+ * Tests that every plan can be installed, for prefixes of one or both address families and for one or several cluster CIDRs.
  */
 class InstallableProperties {
     private static final int NODES = 4;
@@ -53,7 +52,9 @@ class InstallableProperties {
                     false,
                     List.of());
 
-    /** By node, from which cluster CIDRs it has pods. */
+    /**
+     * Generates, for each node, the indexes of the cluster CIDRs in which the node has a pod CIDR.
+     */
     @Provide
     Arbitrary<List<Set<Integer>>> pods() {
         Arbitrary<Set<Integer>> some = Arbitraries.integers().between(0, 3).set().ofMaxSize(4);
@@ -92,7 +93,9 @@ class InstallableProperties {
         }
     }
 
-    /** As on hosts that were hardened so: their IPv4 goes on. */
+    /**
+     * Hardened hosts may have IPv6 disabled. IPv4 must keep working on them.
+     */
     @Property(tries = 100)
     void aMachineWithoutIpv6IsAskedForNone(@ForAll("pods") List<Set<Integer>> pods) {
         var view = Fabrics.view(fabric(pods, FABRICS.getFirst()));
@@ -111,7 +114,9 @@ class InstallableProperties {
         }
     }
 
-    /** It would have no address there: it stays closed, and says so. */
+    /**
+     * The node would have no fabric address, so it fails closed and reports the fault.
+     */
     @Property(tries = 20)
     void aMachineWithoutIpv6HasNoPartInAFabricOfIt(@ForAll("pods") List<Set<Integer>> pods) {
         var view = Fabrics.view(fabric(pods, FABRICS.getLast()));
@@ -123,7 +128,9 @@ class InstallableProperties {
                 .contains("unreachable 10.244.0.0/16");
     }
 
-    /** Each of its own selectors holds an address of the node, and each has a counterpart. */
+    /**
+     * Asserts that the IKE daemon would accept the connection. Each local selector must contain an address of the node, and each selector needs a counterpart of the same family.
+     */
     private static void theDaemonTakes(Connection connection, Set<IpAddress> own) {
         assertThat(connection.localSelectors())
                 .isNotEmpty()
@@ -137,7 +144,9 @@ class InstallableProperties {
                                 .anyMatch(local -> local.isV6() == cidr.isV6()));
     }
 
-    /** Without this rule, nothing looks at the paths of a family. */
+    /**
+     * Returns the key of the routing rule without which the path table of an address family is never consulted.
+     */
     private static String byPath(boolean v6) {
         return new IpResource.RuleToTable(v6, HostConfig.PATH_TABLE, HostConfig.PATH_PRIORITY)
                 .key();

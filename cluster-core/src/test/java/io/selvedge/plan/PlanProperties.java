@@ -30,11 +30,15 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import org.jspecify.annotations.Nullable;
 
-/** The laws of planning, over random fabrics (N3, N16). */
+/**
+ * Tests the invariants of planning on random fabrics.
+ */
 class PlanProperties {
     private static final int TRIES = 150;
 
-    /** A fabric: what its records say, and how many nodes it has. */
+    /**
+     * The records and the node count of a generated fabric.
+     */
     record World(List<DecodedRecord> statements, int nodes) {
         @Override
         public String toString() {

@@ -96,7 +96,9 @@ class UplinkChoiceTest {
         assertThat(way.of(plan, near)).isSameAs(plan);
     }
 
-    /** The examples of RFC 6052, 2.4. */
+    /**
+     * Uses the examples from RFC 6052, section 2.4.
+     */
     @ParameterizedTest
     @CsvSource({
         "2001:db8::/32, 2001:db8:c000:221::",

@@ -24,7 +24,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a node reports of its plans and of the tunnel to node 2. */
+/**
+ * Tests the reports that a node produces for its plan changes and for its tunnel to node 2.
+ */
 class ChangeReporterTest {
     private static final List<NodeShape> EDGES =
             List.of(
@@ -50,7 +52,7 @@ class ChangeReporterTest {
                             assertThat(change.added()).isPositive();
                             assertThat(change.removed()).isZero();
                         });
-        assertThat(stages(reports)).as("what stands may be older than this process").isEmpty();
+        assertThat(stages(reports)).as("existing tunnels may be older than this process").isEmpty();
         assertThat(chronicle.planned(plan)).isEmpty();
     }
 
@@ -99,7 +101,9 @@ class ChangeReporterTest {
         assertThat(see(PeerPath.Way.NONE)).isEmpty();
     }
 
-    /** The machine goes on holding the last plan until it is brought to the next. */
+    /**
+     * The previous plan stays in effect on the host until the next plan is applied.
+     */
     @Test
     void whatStillStandsOfATunnelThatWasGivenUpIsNotTold() {
         chronicle.planned(plan);
@@ -189,7 +193,9 @@ class ChangeReporterTest {
         return Fabrics.plan(1, Fabrics.view(Fabrics.of(EDGES, communities)));
     }
 
-    /** The one report that a look leads to, in words; empty when there is none. */
+    /**
+     * Observes the given path and returns the resulting report as text, or an empty string if there is no report.
+     */
     private String see(PeerPath.Way way, IkeSa... associations) {
         var ids = new ArrayList<Long>();
         for (var each : associations) {

@@ -90,7 +90,9 @@ class InboxTest {
         assertThat(numbers(some.next().take(batch(1, 1, 1, 5), 9))).containsExactly(3L, 4L, 5L);
     }
 
-    /** A journal may keep any beginning of what a turn led to. */
+    /**
+     * The journal may persist any prefix of the events that one batch produced.
+     */
     @Test
     void goesOnFromAnyPartOfATurn() {
         var behindTheMissing = opened.tookUpTo(1, 4);

@@ -10,7 +10,9 @@ import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** I4: with what a hub earns room in the journal. */
+/**
+ * Tests the conditions under which a cloud node earns journal quota.
+ */
 class JournalQuotasTest {
     @ParameterizedTest
     @CsvSource({"false, true, 3", "false, false, 1", "true, true, 0"})

@@ -176,7 +176,9 @@ class OutboxTest {
         assertThat(outbox.silences()).isZero();
     }
 
-    /** A hub does not keep to a share: what is turned away, it sends again. */
+    /**
+     * A cloud node does not limit itself to its journal quota. It resends the batches that are rejected.
+     */
     @ParameterizedTest
     @CsvSource({"500, 0, 2", "2, 50, 120"})
     void aHubsBacklogPassesAtOnceWhereItHasSoManyNodesAndElseAtAnEdgesPace(
@@ -384,7 +386,9 @@ class OutboxTest {
         outbox.written();
     }
 
-    /** All that is kept, as a file written anew has it. */
+    /**
+     * Returns all retained reports, as they appear in the compacted file.
+     */
     private List<Report> keptReports() {
         outbox.compact();
         return ((Outbox.Rewrite) outbox.pending())
@@ -411,7 +415,7 @@ class OutboxTest {
     }
 
     private static Report telemetry() {
-        return new Report.RecordRefused("somebody", 1, Cause.of("unreadable"));
+        return new Report.RecordRefused("outsider", 1, Cause.of("unreadable"));
     }
 
     @Test

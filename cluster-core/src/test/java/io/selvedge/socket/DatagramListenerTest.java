@@ -15,7 +15,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class DatagramListenerTest {
-    /** Who hears must not go deaf for what one datagram did. */
+    /**
+     * A failure while handling one datagram must not stop the listener.
+     */
     @Test
     void aDatagramThatBreaksItsTakerIsLostAndNoOther() throws IOException, InterruptedException {
         var heard = new LinkedBlockingQueue<String>();
@@ -43,10 +45,10 @@ class DatagramListenerTest {
         }
         var text = new String(datagram.toArray(), UTF_8);
         if (text.equals("bad")) {
-            throw new IllegalArgumentException("a test's");
+            throw new IllegalArgumentException("simulated failure");
         }
         if (text.equals("deep")) {
-            throw new StackOverflowError("a test's");
+            throw new StackOverflowError("simulated failure");
         }
         return text;
     }

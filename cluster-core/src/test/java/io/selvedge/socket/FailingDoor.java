@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 
-/** A real channel that fails in each of these ways before it lets anybody in. */
+/**
+ * A server socket channel whose {@code accept} throws each of the given failures in turn, and then delegates to a real channel.
+ */
 final class FailingDoor extends ServerSocketChannel {
     private final ServerSocketChannel real;
     private final Queue<Throwable> failures;

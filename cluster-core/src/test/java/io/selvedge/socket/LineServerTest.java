@@ -78,7 +78,9 @@ class LineServerTest {
         assertThat(ask("x".repeat(LineServer.LINE_MAX))).hasSize(LineServer.LINE_MAX + 2);
     }
 
-    /** The rest of its head may come late, and is not left unread: that would cost the answer. */
+    /**
+     * The remaining headers may arrive late. The server must read them, because closing a socket with unread data would discard the response.
+     */
     @Test
     void ofAnHttpRequestTheFirstLineAsks() throws IOException {
         try (var client = connect()) {
@@ -103,7 +105,9 @@ class LineServerTest {
         }
     }
 
-    /** As many as find a place say nothing; the next is served once they are cut off. */
+    /**
+     * Idle clients occupy all connection slots. The next client is served after they time out.
+     */
     @Test
     void clientsThatSayNothingAreCutOff() throws IOException {
         server.close();
@@ -161,7 +165,7 @@ class LineServerTest {
                         path,
                         LineServer.Answers.of(line -> {
                             if (line.equals("deep")) {
-                                throw new StackOverflowError("a test's");
+                                throw new StackOverflowError("simulated failure");
                             }
                             return line;
                         }));
@@ -226,7 +230,9 @@ class LineServerTest {
         assertThatThrownBy(() -> ask("status")).isInstanceOf(ConnectException.class);
     }
 
-    /** A process that was killed leaves its socket file behind. */
+    /**
+     * A killed process does not remove its socket file.
+     */
     @Test
     void aSocketThatIsLeftOverIsTakenOver() throws IOException {
         try (var _ = LineServer.open(path, LineServer.Answers.of(_ -> "second"))) {
@@ -253,7 +259,9 @@ class LineServerTest {
         return client;
     }
 
-    /** The first bytes of an answer: all of it, for these are short. */
+    /**
+     * Reads the first bytes of a response. The responses in these tests are short enough to arrive in one read.
+     */
     private static String read(SocketChannel client) throws IOException {
         var buffer = ByteBuffer.allocate(4096);
         client.read(buffer);

@@ -34,7 +34,9 @@ import java.util.TreeSet;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 
-/** Made-up values of the model, for properties. */
+/**
+ * Generators of random model values for jqwik property tests.
+ */
 public final class Arbitraries {
     private static final Map<Class<?>, Arbitrary<Payload>> PAYLOADS =
             Map.ofEntries(
@@ -76,7 +78,9 @@ public final class Arbitraries {
         return strings().withCharRange('a', 'z').numeric().ofMinLength(1).ofMaxLength(12);
     }
 
-    /** Unicode too, and empty. */
+    /**
+     * Generates strings, including empty and non-ASCII strings.
+     */
     public static Arbitrary<String> texts() {
         return oneOf(
                 names(), net.jqwik.api.Arbitraries.of("", "größe", "节点-1", "\ud83e\uddf5", " "));
@@ -109,7 +113,9 @@ public final class Arbitraries {
                 subjects().map(Scope.OfNode::new));
     }
 
-    /** Of both families; never IPv4-mapped, which is no address of its own. */
+    /**
+     * Generates IPv4 and IPv6 addresses. It never generates IPv4-mapped IPv6 addresses, which are not distinct addresses.
+     */
     public static Arbitrary<IpAddress> addresses() {
         var v6 = bytesOf(15).map(rest -> IpAddress.of(prefixed((byte) 0xfd, rest.toArray())));
         return oneOf(bytesOf(4).map(IpAddress::new), v6);
@@ -123,12 +129,17 @@ public final class Arbitraries {
                                 .map(length -> masked(address, length)));
     }
 
-    /** A payload of any kind. */
+    /**
+     * Generates payloads of all types.
+     */
     public static Arbitrary<Payload> payloads() {
         return oneOf(List.copyOf(PAYLOADS.values()));
     }
 
-    /** Payloads of one kind; fails for a kind that nobody made up yet. */
+    /**
+     * Generates payloads of the given type.
+     * @throws AssertionError if the type has no generator yet
+     */
     public static Arbitrary<Payload> payloads(Class<?> kind) {
         var arbitrary = PAYLOADS.get(kind);
         if (arbitrary == null) {

@@ -13,7 +13,9 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Ed25519 key pairs by number, the same on every run. */
+/**
+ * Provides deterministic Ed25519 key pairs, identified by number.
+ */
 public final class TestKeys {
     private static final Map<Integer, RecordSigner> SIGNERS = new ConcurrentHashMap<>();
 

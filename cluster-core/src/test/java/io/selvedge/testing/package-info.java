@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** What tests of records share: made-up values, and keys that are the same on every run. */
+/**
+ * Shared helpers for record tests: generators of model values, and deterministic keys.
+ */
 @NullMarked
 package io.selvedge.testing;
 

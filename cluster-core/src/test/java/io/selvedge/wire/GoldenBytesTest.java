@@ -27,8 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The bytes of every record type and message as the first release writes them. They never change;
- * with {@code -Dselvedge.golden.write=true} files that do not exist yet are written.
+ * Compares the encoding of every record type and message with golden files of the first release. The files must never change. Run with {@code -Dselvedge.golden.write=true} to create missing files.
  */
 class GoldenBytesTest {
     private static final RecordSigner SIGNER = TestKeys.signer(1);

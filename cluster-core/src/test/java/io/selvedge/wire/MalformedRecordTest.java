@@ -186,7 +186,7 @@ class MalformedRecordTest {
                 catchThrowableOfType(
                         MalformedRecord.class, () -> GossipCodec.decode(Bytes.ofHex(hex)));
 
-        // "1a021a00" is a push with an unknown field and no record: that is well-formed.
+        // "1a021a00" is well-formed: it is a push message with an unknown field and no records.
         assertThat(refusal == null).isEqualTo("1a021a00".equals(hex));
     }
 

@@ -36,7 +36,9 @@ class RecordCodecProperties {
         assertThat(parts).isEqualTo(new RecordCodec.Parts(header, payload, body, signature));
     }
 
-    /** Whatever arrives is a record or is refused; nothing else is ever thrown. */
+    /**
+     * Decoding arbitrary bytes either succeeds or throws {@code MalformedRecord}. It never throws another exception.
+     */
     @Property(tries = 500)
     void noiseIsRefused(@ForAll("payloads") Payload payload, @ForAll byte noise, @ForAll int at) {
         byte[] bytes = RecordCodec.payload(payload).toArray();
@@ -52,7 +54,9 @@ class RecordCodecProperties {
         }
     }
 
-    /** From the sealed type itself, so that a payload without a codec or an arbitrary fails. */
+    /**
+     * Derives the payload types from the sealed interface, so that the test fails for a type without a codec or generator.
+     */
     @Provide
     Arbitrary<Payload> payloads() {
         return net.jqwik.api.Arbitraries.of(Payload.class.getPermittedSubclasses())

@@ -17,7 +17,9 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Reports of other versions, and of nobody. */
+/**
+ * Tests the decoding of reports from newer software versions and of malformed input.
+ */
 class ReportCodecTest {
     private static final HlcProto HLC = HlcProto.newBuilder().setMillis(7).build();
 

@@ -33,7 +33,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** What the golden files say, by the names of the files. Never change one: add another. */
+/**
+ * The values that the golden files encode. Each file is named after the type of its value. Never change an example; add a new example instead.
+ */
 final class WireExamples {
     static final Subject EDGE1 = new Subject("beijing", "5f0c8d2e-edge1");
     private static final Subject CLOUD1 = new Subject("beijing", "11aa22bb-cloud1");
@@ -138,7 +140,7 @@ final class WireExamples {
                         5,
                         2,
                         7,
-                        // Those that there were when its bytes were written down.
+                        // Only the reports that existed when the golden file was written.
                         reports().limit(6).map(report -> reported(report)).toList()),
                 new ReportMessage.Welcome(key, -2, 5, 9, true, now),
                 new ReportMessage.Ack(key, 5, 12, now));

@@ -10,9 +10,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Writes an archive of each image, an SBOM for each of its architectures, and prints their sizes.
- * Arguments: the folder that has {@code layers/ARCHITECTURE/LAYER}, the version, and the list of
- * the build's libraries.
+ * Writes an OCI archive for each container image and an SBOM for each of its architectures, and prints the image sizes.
+ * <p>The arguments are the directory that contains {@code layers/ARCHITECTURE/LAYER}, the version, and the file that lists the libraries of the build.
  */
 public final class ImageBuild {
     private ImageBuild() {}

@@ -18,8 +18,7 @@ import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
 /**
- * One image for several architectures, as a tar of the OCI image layout; jib writes each into an
- * archive of its own. The same images give the same bytes. Held in memory.
+ * Combines the single-architecture image archives that Jib writes into one multi-architecture tar file in the OCI image layout. The output is reproducible: the same images always produce the same bytes. All content is buffered in memory.
  */
 final class OciArchive {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -28,7 +27,9 @@ final class OciArchive {
     private final SortedMap<String, byte[]> files = new TreeMap<>();
     private final ArrayNode manifests = JSON.createArrayNode();
 
-    /** Takes in what jib wrote, and gives its size in bytes: that which a node pulls. */
+    /**
+     * Adds a single-architecture image archive written by Jib, and returns the total size of its blobs in bytes, which is the amount that a node downloads.
+     */
     long add(Path single, String architecture) throws IOException {
         long size = 0;
         try (var tar = new TarArchiveInputStream(Files.newInputStream(single))) {
@@ -50,7 +51,9 @@ final class OciArchive {
         return size;
     }
 
-    /** Gives the digest of the image. */
+    /**
+     * Writes the multi-architecture archive to a file and returns the digest of the image.
+     */
     String write(Path file, String name, String tag) throws IOException {
         var all = index(manifests);
         var digest = Digests.computeDigest(new ByteArrayInputStream(all)).getDigest();

@@ -15,7 +15,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** What an image is made of, as CycloneDX 1.6: the packages and jars that its layers hold. */
+/**
+ * Writes the software bill of materials (SBOM) of a container image in CycloneDX 1.6 format. The SBOM lists the Debian packages and jars in the image's layers.
+ */
 final class Sbom {
     private static final Pattern ARTIFACT =
             Pattern.compile(
@@ -24,11 +26,14 @@ final class Sbom {
 
     private record Component(String type, String name, String version, String purl) {}
 
-    /** By the name of the file. */
+    /**
+     * The Maven dependencies of the build, keyed by jar file name.
+     */
     private final Map<String, Component> jars = new HashMap<>();
 
     /**
-     * @param libraries what Maven's {@code dependency:list} wrote
+     * Reads the list of libraries that may appear in an image.
+     * @param libraries the output file of Maven's {@code dependency:list}
      */
     Sbom(Path libraries) throws IOException {
         ARTIFACT.matcher(Files.readString(libraries))
@@ -85,7 +90,7 @@ final class Sbom {
         var component = jars.get(jar.toFile().getName());
         if (component == null) {
             throw new IOException(
-                    jar + " is no dependency of this build; './mvnw clean' takes it away");
+                    jar + " is not a dependency of this build; run './mvnw clean' to remove it");
         }
         return component;
     }

@@ -19,7 +19,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** An image of Selvedge: from scratch, in layers of which the steadiest come first. */
+/**
+ * A container image that Selvedge releases. Each image is built from scratch, and the layers that change least often come first.
+ */
 enum ShippedImage {
     EDGE("/usr/lib/selvedge/bin/entrypoint", "tools java edge-libraries edge edge-archive"),
     CLOUD(
@@ -27,7 +29,9 @@ enum ShippedImage {
             "tools java edge-libraries cloud-libraries edge cloud cloud-archive"),
     STRONGSWAN("/provide", "strongswan");
 
-    /** Who needs more says so in its pod. */
+    /**
+     * The unprivileged default user and group of the images. A pod that needs more privileges must request them in its spec.
+     */
     private static final String NOBODY = "65532:65532";
 
     private static final Map<String, String> ENVIRONMENT =
@@ -48,7 +52,9 @@ enum ShippedImage {
         return "selvedge-" + name().toLowerCase(Locale.ROOT);
     }
 
-    /** Those that are there in the folder of an architecture: class archives need not be. */
+    /**
+     * Returns the layer directories of this image for one architecture. Class data sharing (CDS) archive layers are optional and are skipped if they do not exist.
+     */
     List<Path> layers(Path architecture) {
         return Stream.of(layers.split(" "))
                 .map(architecture::resolve)

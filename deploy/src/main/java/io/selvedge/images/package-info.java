@@ -2,8 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * Makes OCI archives, and their SBOMs, of the layers that {@code deploy/images/build} has laid out.
- * The way in is {@link io.selvedge.images.ImageBuild}. It knows nothing else of Selvedge.
+ * Builds OCI image archives and their SBOMs from the layer directories that {@code deploy/images/build} prepares. The entry point is {@link io.selvedge.images.ImageBuild}. This package does not depend on any other Selvedge package.
  */
 @NullMarked
 package io.selvedge.images;

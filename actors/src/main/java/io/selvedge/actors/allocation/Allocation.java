@@ -8,7 +8,9 @@ import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** What the cluster gave a node, and nobody else. */
+/**
+ * The fabric address and pod CIDRs that the Fabric entity has allocated exclusively to one node.
+ */
 public record Allocation(IpAddress fabricAddress, SortedSet<Cidr> podCidrs) {
     public Allocation {
         podCidrs = Collections.unmodifiableSortedSet(new TreeSet<>(podCidrs));

@@ -9,11 +9,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node asks of its cluster, which no other node may have.
+ * A node's request to the Fabric entity for resources that must be unique: a fabric address, pod CIDRs and keys.
  *
- * @param admitted the revision of the intent with which the node came, or came back
- * @param podCidrs those of its manifest; with none, an edge is given some of the pools
- * @param keys none when the node is not registered yet
+ * @param admitted the intent revision that added the node, or added it again after a removal
+ * @param podCidrs the pod CIDRs in the node's manifest; if empty, an edge gets pod CIDRs from the pod pools
+ * @param keys the node's public keys, or null if the node is not registered yet
  */
 public record AllocationClaim(
         String name,

@@ -19,15 +19,15 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * What is one node's and no other's, by the uid of who has it. Immutable.
+ * An immutable table of the fabric addresses, pod CIDRs and keys that are allocated to nodes, which are identified by uid. The component names are stored in journal snapshots.
  *
- * @param fabricCidr all fabric addresses are of it
- * @param addresses of each uid
- * @param given every address that was ever given
- * @param pods pod CIDRs, none of which overlap
- * @param podsByUid the same, by who has them
- * @param claims of pod CIDRs: the latest that was heard, by uid
- * @param recordKeys of nodes, ever; of {@link #NOBODY} those that were spent
+ * @param fabricCidr the range that contains all fabric addresses
+ * @param addresses the fabric address of each uid
+ * @param given every fabric address that was ever allocated, with the uid of its owner
+ * @param pods the allocated pod CIDRs, which never overlap, with their owners
+ * @param podsByUid the allocated pod CIDRs, indexed by owner
+ * @param claims the intent version of the latest pod CIDR claim of each uid
+ * @param recordKeys every record key that was ever registered, with the uid of its owner, or an empty uid for a revoked key whose owner is unknown
  */
 public record Allocations(
         Cidr fabricCidr,
@@ -38,13 +38,15 @@ public record Allocations(
         PSortedMap<String, IntentVersion> claims,
         PSortedMap<RecordKey, String> recordKeys,
         PSortedMap<IkeKey, String> ikeKeys) {
-    /** No node has this uid. */
+    /**
+     * The placeholder owner of a revoked key whose node is unknown. No node has this uid.
+     */
     public static final String NOBODY = "";
 
     /**
-     * Whose a pod CIDR is.
+     * The owner of an allocated pod CIDR.
      *
-     * @param forEver whether it came from a pool: then it is never another's
+     * @param forEver whether the CIDR came from a pod pool, in which case it is never reassigned to another node
      */
     public record Pods(String uid, boolean forEver) {}
 
@@ -62,7 +64,7 @@ public record Allocations(
 
     public Allocations withAddress(String uid, IpAddress address) {
         if (addresses.containsKey(uid) || given.containsKey(address)) {
-            throw new IllegalArgumentException(address + " is given twice");
+            throw new IllegalArgumentException("cannot allocate fabric address " + address + ": the address or the node is already assigned");
         }
         return new Allocations(
                 fabricCidr,
@@ -80,7 +82,7 @@ public record Allocations(
         var own = new TreeSet<>(podsByUid.getOrDefault(uid, new TreeSet<>()));
         for (var cidr : widest(cidrs)) {
             if (overlapping(more, cidr) != null) {
-                throw new IllegalArgumentException(cidr + " is given twice");
+                throw new IllegalArgumentException("pod CIDR " + cidr + " overlaps a CIDR that is already allocated");
             }
             more = more.plus(cidr, new Pods(uid, forEver));
             own.add(cidr);
@@ -94,7 +96,9 @@ public record Allocations(
                 fabricCidr, addresses, given, nowPods, nowByUid, claims, recordKeys, ikeKeys);
     }
 
-    /** Frees what a node had by its manifest. */
+    /**
+     * Releases the pod CIDRs that a node claimed in its manifest. Pod CIDRs from pools remain allocated.
+     */
     public Allocations withoutClaims(String uid) {
         var fewer = pods;
         for (var cidr : podsOf(uid, false)) {
@@ -104,7 +108,9 @@ public record Allocations(
         return with(fewer, podsByUid.plus(uid, own));
     }
 
-    /** Has a node have these by its manifest, and no others. */
+    /**
+     * Replaces the pod CIDRs that a node claims in its manifest with the given CIDRs.
+     */
     public Allocations claimed(String uid, IntentVersion mandate, Collection<Cidr> cidrs) {
         var next = withoutClaims(uid).withPods(uid, cidrs, false);
         return new Allocations(
@@ -142,10 +148,12 @@ public record Allocations(
                 ikeKeys);
     }
 
-    /** The address after all that were given; null when there is none left. */
+    /**
+     * Returns the fabric address that follows the highest allocated address, or null if the fabric CIDR is exhausted.
+     */
     public @Nullable IpAddress nextAddress(long first) {
         long next = given.isEmpty() ? first : Math.max(first, fabricCidr.index(last()) + 1);
-        // The last address of a prefix is for broadcasts.
+        // The last address of a prefix is the broadcast address.
         return next < fabricCidr.blocks(fabricCidr.base().bits()) - 1
                 ? fabricCidr.address(next)
                 : null;
@@ -155,7 +163,9 @@ public record Allocations(
         return given.lastKey();
     }
 
-    /** The prefix of a pool after all that were given of it and clear of others; null if none. */
+    /**
+     * Returns the next free pod CIDR of a pool, or null if the pool is exhausted. The result follows all CIDRs already allocated from the pool and overlaps no other pod CIDR.
+     */
     public @Nullable Cidr nextPods(Cidr pool, int maskSize) {
         long next = 0;
         for (var last = pods.floorKey(end(pool)); last != null; last = pods.lowerKey(last)) {
@@ -177,14 +187,18 @@ public record Allocations(
         return null;
     }
 
-    /** What a node has of its manifest, or of pools. */
+    /**
+     * Returns the pod CIDRs of a node: those allocated from pools if the flag is true, otherwise those claimed in its manifest.
+     */
     public SortedSet<Cidr> podsOf(String uid, boolean forEver) {
         var own = new TreeSet<>(podsByUid.getOrDefault(uid, new TreeSet<>()));
         own.removeIf(cidr -> !new Pods(uid, forEver).equals(pods.get(cidr)));
         return own;
     }
 
-    /** Who has a part of a pod CIDR, by what they have of it. */
+    /**
+     * Returns the allocated pod CIDRs that overlap the given CIDR, with their owners.
+     */
     public SortedMap<Cidr, Pods> sharers(Cidr cidr) {
         var sharers = new TreeMap<Cidr, Pods>();
         var around = pods.floorEntry(cidr);
@@ -200,6 +214,9 @@ public record Allocations(
         return sharers;
     }
 
+/**
+     * Returns the given CIDRs in order, without any CIDR that is contained in another.
+     */
     public static List<Cidr> widest(Collection<Cidr> cidrs) {
         var widest = new ArrayList<Cidr>();
         for (var cidr : new TreeSet<>(cidrs)) {

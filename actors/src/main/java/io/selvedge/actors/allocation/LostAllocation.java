@@ -2,5 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.allocation;
 
-/** What a node had, by its own grant, before the journal was restored. */
+/**
+ * A node's addresses and keys that are missing from a restored journal and were recovered from the node's published grant.
+ */
 public record LostAllocation(String uid, String name, Allocation had, NodeKeys keys) {}

@@ -12,14 +12,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The public keys that a node is registered with.
  *
- * @param possession what the node's {@link io.selvedge.replication.record.ProofOfPossession} says
- *     to the authority; empty without one
+ * @param possession the node's {@link io.selvedge.replication.record.ProofOfPossession} for this authority, or empty if the node provided none
  */
 public record NodeKeys(
         RecordKey recordKey,
         IkeKey ikeKey,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) Bytes possession) {
-    /** Journals from before there were proofs have none. */
+    /**
+     * Treats a null proof of possession as empty, because older journals do not contain this field.
+     */
     public NodeKeys(RecordKey recordKey, IkeKey ikeKey, @Nullable Bytes possession) {
         this.recordKey = recordKey;
         this.ikeKey = ikeKey;

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What only one node may have: fabric address, pod CIDRs and keys. {@link
- * io.selvedge.actors.allocation.Allocations} holds whose is what. Knows no Akka, clock, I/O or
- * randomness.
+ * Resources that must be unique to one node: its fabric address, pod CIDRs and keys. {@link io.selvedge.actors.allocation.Allocations} records the owner of each resource. This package does not use Akka, clocks, I/O or randomness.
  */
 @NullMarked
 package io.selvedge.actors.allocation;

@@ -8,10 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an event means to the read side.
+ * A journaled entity event, converted to the form that is written to the audit tables.
  *
- * @param standings what it changes in how things stand
- * @param name by which people call the entity from now on; null when the event names none
+ * @param standings the changes that the event makes to the entity's current facts
+ * @param name the entity's display name from this event on, or null if the event sets no name
  */
 public record AuditEvent(HistoryEntry entry, List<FactChange> standings, @Nullable String name) {
     public AuditEvent {
@@ -23,8 +23,7 @@ public record AuditEvent(HistoryEntry entry, List<FactChange> standings, @Nullab
     }
 
     /**
-     * The same in its place behind the entity's event before it, where a clock was wrong: nothing
-     * was before it was decided, and nothing after it was heard of.
+     * Returns this event with its timestamp corrected for wrong clocks. An authority decision, or a node's report that is dated later than its arrival, gets its arrival time, but no earlier than the entity's previous event. Other reports are unchanged.
      */
     AuditEvent after(Hlc before) {
         var heard = new Hlc(Math.max(0, entry.receivedAt().toEpochMilli()), 0);
@@ -35,7 +34,9 @@ public record AuditEvent(HistoryEntry entry, List<FactChange> standings, @Nullab
         return new AuditEvent(entry.at(heard.max(before)), standings, name);
     }
 
-    /** By the logical clock; at least 1. */
+    /**
+     * Returns the event's hybrid logical clock time in milliseconds since the epoch, at least 1.
+     */
     long millis() {
         return Math.clamp(entry.happened().millis(), 1, IntervalTreeNode.LATEST);
     }

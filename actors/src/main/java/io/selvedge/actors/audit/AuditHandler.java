@@ -22,11 +22,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Writes a group of events to the audit, in the transaction that says how far was read.
+ * Writes a batch of journal events to the audit tables, in the same transaction that stores the projection's offset.
  *
- * <p>The journal's reader gives up on a number that does not come within seconds, as when a cloud
- * node freezes between writing and committing. So what an entity lacks is read from the journal by
- * itself, when a later event of it shows that it is there.
+ * <p>The journal reader skips a sequence number that does not appear within a few seconds, for example when a cloud node freezes between writing and committing. If a later event of the same entity reveals such a gap, this handler reads the missing events directly from the journal.
  */
 final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, JournalSession> {
     private final ActorSystem<?> system;
@@ -61,7 +59,9 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
         });
     }
 
-    /** An event and those before it that are not known yet. */
+    /**
+     * Returns the given event and any earlier events of its entity that are not yet in the audit tables.
+     */
     private List<AuditEvent> since(long known, EntityId entity, EventEnvelope<Object> event)
             throws JsonProcessingException {
         long sequence = event.sequenceNr();
@@ -77,7 +77,7 @@ final class AuditHandler extends JdbcHandler<List<EventEnvelope<Object>>, Journa
 
     private List<AuditEvent> lacking(EntityId entity, long from, long to)
             throws JsonProcessingException {
-        system.log().warn("{} lacks events {} to {}: read one by one", entity, from, to);
+        system.log().warn("audit projection of {} missed events {} to {}; reading them directly from" + " the journal", entity, from, to);
         var journal =
                 PersistenceQuery.get(Adapter.toClassic(system))
                         .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier());

@@ -26,12 +26,12 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Keeps the audit's tables up with the journal: a projection for each slice of each kind of entity,
- * each on one cloud node, and on another when that one is gone. What is written and how far was
- * read commit together, so no event is lost or told twice.
+ * Runs the Akka projections that copy journal events into the audit tables. There is one projection per slice of each entity kind. Each projection runs on one cloud node and fails over to another. Rows and offsets commit in one transaction, so every event is recorded exactly once.
  */
 public final class AuditProjections implements ClusterComponent {
-    /** Events in one transaction, or as many as come within the time. */
+    /**
+     * The maximum number of events that a projection writes in one transaction. A smaller batch is written when the batch timeout expires.
+     */
     private static final int GROUP = 200;
 
     private static final Duration GROUPED_WITHIN = Duration.ofMillis(100);
@@ -39,13 +39,17 @@ public final class AuditProjections implements ClusterComponent {
     private static final Duration BACKOFF_MAX = Duration.ofSeconds(10);
     private static final String NAME = "audit";
 
-    /** Entities read the same journal as they start, and what they decide is waited for. */
+    /**
+     * The delay before the audit projections start. Entities recover from the same journal at startup and take priority, because callers wait for their decisions.
+     */
     private static final Duration HEAD_START = Duration.ofSeconds(3);
 
     private final Journal journal;
     private final BooleanSupplier waits;
 
-    /** A slice of a kind's events. */
+    /**
+     * The input of one projection: one slice of the events of one entity kind.
+     */
     record Source(EntityKind kind, Slice slice) {
         static final List<Source> ALL =
                 Stream.of(EntityKind.values())
@@ -62,7 +66,9 @@ public final class AuditProjections implements ClusterComponent {
     }
 
     /**
-     * @param waits whether there is more important work yet; asked until it first says no
+     * Creates audit projections whose start is delayed while more urgent work is pending.
+     *
+     * @param waits returns whether more urgent work is pending; polled until it first returns false
      */
     public AuditProjections(Journal journal, BooleanSupplier waits) {
         this.journal = journal;

@@ -9,39 +9,42 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the authority's journal tells those who ask: the past of each entity, and the fabric as it
- * was. Moments are those of the fabric's logical clock, so what a node reports hours later belongs
- * to when it happened. Lags behind the journal by about a second. Thread-safe; may wait for a
- * database, whose failure is thrown as {@link AuditUnavailable}.
+ * Queries the audit log that is derived from the authority's journal: the history of each entity, and the status of the fabric at a past time.
+ *
+ * <p>Times come from the fabric's hybrid logical clock, so an event that a node reports hours later appears at the time when it happened. Results lag the journal by about a second. Implementations are thread-safe. Methods may block on the database and throw {@link AuditUnavailable} if it fails.
  */
 public interface AuditTrail {
-    /** The most entries that one answer has. */
+    /**
+     * The maximum number of history entries that one query returns.
+     */
     int LIMIT_MAX = 10_000;
 
     Found history(Query query);
 
     FabricStatus statusAt(Instant moment);
 
-    /** As it stands, also by what a clock that was ahead has dated. */
+    /**
+     * Returns the current status of the fabric, including events that a fast clock has dated in the future.
+     */
     default FabricStatus status(Instant now) {
         return statusAt(Instant.ofEpochMilli(IntervalTreeNode.LATEST)).at(now);
     }
 
-    /** When the first event happened; null when there is none. Reads the whole past for it. */
+    /**
+     * Returns the time of the first audit event, or null if there is no event. This scans the whole history.
+     */
     @Nullable Instant beginning();
 
     /**
-     * Which entries.
+     * A query for the history entries of one entity.
      *
-     * @param kind null for whichever kind has that name
-     * @param name of a node, Community or {@code namespace/service}; a tunnel is {@code one|other},
-     *     by its ends; a node's subject counts as a name
-     * @param since entries from then on; null for no bound
-     * @param until entries before then; null for no bound
-     * @param after entries journaled after this one of the entity, so as to follow it
-     * @param limit at most so many: those that happened last, or with {@code after} those journaled
-     *     first
-     * @param notes whether what the authority notes to lose no report is among them
+     * @param kind the kind of entity, or null to match any kind
+     * @param name the name of a node, a Community or a service ({@code namespace/service}), or a tunnel's two nodes ({@code one|other}); a node's subject is also accepted as its name
+     * @param since the earliest time, inclusive, or null for no lower bound
+     * @param until the latest time, exclusive, or null for no upper bound
+     * @param after selects only entries with a higher sequence number, which lets a caller follow new entries
+     * @param limit the maximum number of entries: the most recent entries, or the first journaled entries if {@code after} is set
+     * @param notes whether to include the bookkeeping events that the authority journals to avoid losing node reports
      */
     record Query(
             @Nullable EntityKind kind,
@@ -51,16 +54,18 @@ public interface AuditTrail {
             long after,
             int limit,
             boolean notes) {
-        /** The events that are such notes. */
+        /**
+         * The names of the bookkeeping events that track the delivery of node reports.
+         */
         static final Set<String> NOTES = Set.of("told", "epoch-opened");
 
         public Query {
             if (after < 0) {
-                throw new IllegalArgumentException("entries are counted from 1, not " + after);
+                throw new IllegalArgumentException("the sequence number to start after must not be negative, but is " + after);
             }
             if (limit < 1 || limit > LIMIT_MAX) {
                 throw new IllegalArgumentException(
-                        "an answer has 1 to %d entries, not %d".formatted(LIMIT_MAX, limit));
+                        "the limit must be between 1 and %d entries, but is %d".formatted(LIMIT_MAX, limit));
             }
         }
 
@@ -69,19 +74,27 @@ public interface AuditTrail {
         }
     }
 
-    /** What was found under a name. */
+    /**
+     * The result of a history query: the entries, or the reason why the name did not identify one entity.
+     */
     sealed interface Found {
-        /** In the order in which they happened. */
+        /**
+         * The matching history entries, in the order in which they happened.
+         */
         record Entries(List<HistoryEntry> entries) implements Found {
             public Entries {
                 entries = List.copyOf(entries);
             }
         }
 
-        /** Nothing has that name; {@code near} do nearly, the nearest first. */
+        /**
+         * The result if no entity has the queried name. {@code near} lists similar names, closest first.
+         */
         record Unknown(String name, List<String> near) implements Found {}
 
-        /** Entities of several kinds have it. */
+        /**
+         * The result if entities of several kinds have the queried name.
+         */
         record Ambiguous(String name, List<EntityKind> kinds) implements Found {}
     }
 }

@@ -2,9 +2,11 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.audit;
 
-/** The database of the audit does not answer, or not as it should. */
+/**
+ * Thrown when the audit database is unreachable or returns invalid data.
+ */
 public final class AuditUnavailable extends RuntimeException {
     AuditUnavailable(Exception cause) {
-        super("the audit's database does not answer: " + cause.getMessage(), cause);
+        super("failed to query the audit database: " + cause.getMessage(), cause);
     }
 }

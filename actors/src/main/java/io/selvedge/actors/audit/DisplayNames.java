@@ -17,15 +17,23 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What people call entities. */
+/**
+ * Resolves the names that users type, such as a node name, to entity ids.
+ */
 interface DisplayNames {
-    /** The entities of that name, by kind; an entity's id is a name of it too. */
+    /**
+     * Returns the id of the entity of each kind that has the given name. An entity's id is also accepted as its name.
+     */
     SortedMap<EntityKind, String> named(String name);
 
-    /** All names of nodes, Communities, services and clusters. */
+    /**
+     * Returns the names of all nodes, Communities, services and clusters.
+     */
     Collection<String> all();
 
-    /** The one entity that is meant, or why there is none. */
+    /**
+     * Resolves a name to exactly one entity, or reports that the name is unknown or ambiguous.
+     */
     default Meant meant(@Nullable EntityKind kind, String name) {
         int bar = name.indexOf('|');
         var found = bar < 0 ? named(name) : tunnel(name.substring(0, bar), name.substring(bar + 1));
@@ -38,7 +46,9 @@ interface DisplayNames {
         };
     }
 
-    /** Which entity is meant by a name. */
+    /**
+     * The result of resolving a name: one entity, or the reason why no single entity matches.
+     */
     sealed interface Meant {
         record Entity(EntityId id) implements Meant {}
 
@@ -58,7 +68,9 @@ interface DisplayNames {
         return Optional.ofNullable(named(name).get(EntityKind.NODE)).map(Subject::parse);
     }
 
-    /** The first end that is no node, or else the tunnel that those two never had. */
+    /**
+     * Returns the result for an unknown tunnel. The result names the first end that is not a known node, or the tunnel itself if both nodes exist but never had a tunnel.
+     */
     private Found noTunnel(String name) {
         int bar = name.indexOf('|');
         return Stream.of(name.substring(0, bar), name.substring(bar + 1))

@@ -18,9 +18,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an event of an entity says: to people, and of how things stand since.
+ * Converts a journaled entity event to an audit event. An instance collects the event's human-readable summary, its cause and its changes to the entity's facts.
  *
- * @param account null for what the authority decided
+ * @param account the reporting node and the report's timestamps, or null for a decision of the authority
  */
 record EventMapper(
         String says,
@@ -28,13 +28,15 @@ record EventMapper(
         @Nullable Told account,
         List<FactChange> standings,
         @Nullable String name) {
-    /** Who told it, and when it was. */
+    /**
+     * The node that reported an event, and the times at which the event happened and was received.
+     */
     record Told(String reporter, Instant nodeTime, Hlc happened, Instant receivedAt) {}
 
     /**
-     * Reads any event of an entity.
+     * Converts an event of any entity kind to an audit event.
      *
-     * @param writtenAt when it was journaled
+     * @param writtenAt the time at which the event was journaled
      * @param details the event as JSON
      */
     static AuditEvent read(
@@ -73,11 +75,11 @@ record EventMapper(
     }
 
     static EventMapper published(SignedRecord record) {
-        return said("published " + name(record)).because(of(record, "published"));
+        return said("published record " + name(record)).because(of(record, "published"));
     }
 
     static EventMapper recovered(SignedRecord record) {
-        return said("the fabric gave back " + name(record)).because(of(record, "recovered"));
+        return said("recovered record " + name(record) + " from the fabric").because(of(record, "recovered"));
     }
 
     EventMapper because(@Nullable Cause why) {
@@ -90,7 +92,9 @@ record EventMapper(
         return new EventMapper(says, shown, account, standings, name);
     }
 
-    /** By the intent. */
+    /**
+     * Sets the event's cause to the given rule and intent version.
+     */
     EventMapper wanted(IntentVersion mandate, String rule) {
         var version = new Version(mandate.epoch(), mandate.revision());
         return because(Cause.of(rule, List.of("intent@" + version)));
@@ -116,7 +120,9 @@ record EventMapper(
         return record.header().type() + " " + record.header().subject();
     }
 
-    /** {@code NodeAdmitted} is {@code node-admitted}. */
+    /**
+     * Returns the event's class name in kebab case, for example {@code node-admitted} for {@code NodeAdmitted}.
+     */
     private static String word(Object event) {
         return event.getClass()
                 .getSimpleName()

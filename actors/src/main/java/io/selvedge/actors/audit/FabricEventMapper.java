@@ -10,37 +10,39 @@ import io.selvedge.model.Intent.FabricIntent;
 import java.util.Collection;
 import java.util.List;
 
-/** What a Cluster decided. */
+/**
+ * Converts the events of the Fabric entity to audit events.
+ */
 final class FabricEventMapper {
     private FabricEventMapper() {}
 
     static EventMapper read(FabricEvent event) {
         return switch (event) {
             case FabricEvent.Created(var cluster, _, var cidr) ->
-                    said("the fabric of %s began, with addresses of %s".formatted(cluster, cidr));
+                    said("fabric %s created with fabric CIDR %s".formatted(cluster, cidr));
             case FabricEvent.Intended(var revision, var digest, var fabric) ->
-                    said("revision %d of the intent counts (%s)".formatted(revision, digest))
+                    said("intent revision %d accepted (digest %s)".formatted(revision, digest))
                             .standing(new FactChange("settings", fact(fabric)));
             case FabricEvent.IntendedInPart(var revision) ->
-                    said("revision %d: an intent is taken in, part by part".formatted(revision));
+                    said("intent revision %d accepted as one part of a large change".formatted(revision));
             case FabricEvent.NodeAdmitted(var name, var uid, _) ->
-                    said("node %s (%s) is wanted".formatted(name, uid));
-            case FabricEvent.NodeDismissed(var name) -> said("node " + name + " is wanted no more");
+                    said("node %s (uid %s) added to the fabric".formatted(name, uid));
+            case FabricEvent.NodeDismissed(var name) -> said("node " + name + " removed from the fabric");
             case FabricEvent.Named(var entity) ->
                     said(
-                            "%s %s was seen for the first time"
+                            "%s %s seen for the first time"
                                     .formatted(EntityNames.kind(entity.kind()), entity.id()));
             case FabricEvent.AddressGiven(var uid, var address) ->
-                    said("node %s got %s".formatted(uid, address));
+                    said("node %s was allocated fabric address %s".formatted(uid, address));
             case FabricEvent.PodsGiven(var uid, var cidr) ->
-                    said("node %s got pods of %s, from a pool".formatted(uid, cidr));
+                    said("node %s was allocated pod CIDR %s from a pod pool".formatted(uid, cidr));
             case FabricEvent.PodsClaimed(var uid, var mandate, var cidrs) ->
-                    said("node %s has pods of %s".formatted(uid, texts(cidrs)))
-                            .wanted(mandate, "its manifest says so");
-            case FabricEvent.KeysClaimed(var uid, _) -> said("node " + uid + " has its keys");
-            case FabricEvent.KeySpent(var key) -> said("the revoked key " + key + " is nobody's");
+                    said("node %s claimed pod CIDRs %s".formatted(uid, texts(cidrs)))
+                            .wanted(mandate, "declared in a manifest");
+            case FabricEvent.KeysClaimed(var uid, _) -> said("keys of node " + uid + " registered");
+            case FabricEvent.KeySpent(var key) -> said("revoked key " + key + " blocked from reuse");
             case FabricEvent.EpochBegun(var epoch) ->
-                    said("epoch %d of the authority began".formatted(epoch));
+                    said("authority epoch %d started".formatted(epoch));
             case FabricEvent.Recovered(var record) -> EventMapper.recovered(record);
             case FabricEvent.Published(var record) -> EventMapper.published(record);
         };

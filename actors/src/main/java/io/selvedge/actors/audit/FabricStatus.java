@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fabric as it was at a moment; lists in order of names.
+ * The status of the fabric at one point in time, according to the audit log. All lists are sorted by name.
  *
- * @param fabric null before the fabric was
+ * @param fabric the fabric's settings, or null if the fabric did not exist yet
  */
 public record FabricStatus(
         Instant at,
@@ -30,16 +30,18 @@ public record FabricStatus(
         return new FabricStatus(moment, fabric, nodes, tunnels, communities, services);
     }
 
-    /** Whether nothing stood, as before the fabric's first event. */
+    /**
+     * Returns whether the status is empty, as it is before the fabric's first event.
+     */
     public boolean hasNothing() {
         return fabric == null && nodes.isEmpty() && communities.isEmpty() && services.isEmpty();
     }
 
     /**
-     * A node that was wanted.
+     * The status of a node that was declared at the queried time.
      *
-     * @param fabricAddress null until it is given one
-     * @param problem why it is given none; null when there is nothing wrong
+     * @param fabricAddress the node's fabric address, or null if none was allocated yet
+     * @param problem the reason why the node's allocation was rejected, or null if there is no problem
      */
     public record Node(
             String name,
@@ -55,9 +57,9 @@ public record FabricStatus(
             @Nullable String problem) {}
 
     /**
-     * A tunnel by the names of its ends, in the worse of the two states that they see it in.
+     * The status of a tunnel between two named nodes. If the two ends report different states, the tunnel has the worse state.
      *
-     * @param backbone whether it is for the control plane alone: no pod's packet takes it
+     * @param backbone whether the tunnel is used only for control traffic, never for pod traffic
      */
     public record Tunnel(
             String low,
@@ -67,13 +69,19 @@ public record FabricStatus(
             boolean backbone,
             List<End> ends) {}
 
-    /** What one end of a tunnel sees. */
+    /**
+     * The state of a tunnel as reported by one of its two nodes.
+     */
     public record End(String reporter, TunnelHealth state, String detail, Instant since) {}
 
-    /** A Community, with the names of its members. */
+    /**
+     * The status of a Community, with the names of its member nodes.
+     */
     public record Community(String name, Instant since, List<String> members) {}
 
-    /** A service, with how many pods it has. */
+    /**
+     * The status of a service, with its number of pods.
+     */
     public record Service(
             String name, Instant since, List<String> clusterIps, List<String> ports, int pods) {}
 }

@@ -8,8 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is so, from an event on until another says otherwise. Kept as JSON: cases and fields are
- * only ever added.
+ * A piece of an entity's state in the audit log, valid from one event until a later event replaces it. Facts are stored as JSON, so subtypes and fields may be added but never renamed or removed.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "fact")
 @JsonSubTypes({
@@ -22,7 +21,9 @@ import org.jspecify.annotations.Nullable;
     @JsonSubTypes.Type(name = "service", value = Fact.OfService.class)
 })
 public sealed interface Fact {
-    /** How the fabric is set up. */
+    /**
+     * The settings of the fabric.
+     */
     record OfFabric(
             String cluster,
             List<String> clusterCidrs,
@@ -31,9 +32,9 @@ public sealed interface Fact {
             implements Fact {}
 
     /**
-     * A node is wanted, and as what.
+     * The declaration of a node, with its roles, location and Communities.
      *
-     * @param backbone subjects; null in what a former release wrote
+     * @param backbone the subjects of the node's backbone peers, or null if an earlier release wrote the fact
      */
     record OfNode(
             String name,
@@ -45,16 +46,22 @@ public sealed interface Fact {
             @Nullable List<String> backbone)
             implements Fact {}
 
-    /** A node has addresses. */
+    /**
+     * The fabric address and pod CIDRs that are allocated to a node.
+     */
     record Allotted(String fabricAddress, List<String> podCidrs) implements Fact {}
 
-    /** A node cannot have what it claims. */
+    /**
+     * The error message that explains why a node's allocation claim was rejected.
+     */
     record Problem(String says) implements Fact {}
 
     /**
-     * A tunnel, as one of its ends, a subject, sees it; by which way, in words.
+     * The state of a tunnel as reported by one of its two nodes.
      *
-     * @param undated whether it was found so, with no word of how it stood before
+     * @param reporter the subject of the reporting node
+     * @param detail a description of the tunnel's path
+     * @param undated whether the node found the tunnel in this state and no earlier state is on record, so that the start of the state is unknown
      */
     record TunnelEnd(String reporter, TunnelHealth health, String detail, boolean undated)
             implements Fact {
@@ -63,9 +70,13 @@ public sealed interface Fact {
         }
     }
 
-    /** A Community is wanted; members by subject. */
+    /**
+     * The declaration of a Community, with the subjects of its members.
+     */
     record OfCommunity(List<String> members) implements Fact {}
 
-    /** A service is wanted. */
+    /**
+     * The declaration of a service.
+     */
     record OfService(List<String> clusterIps, List<String> ports, int pods) implements Fact {}
 }

@@ -5,18 +5,20 @@ package io.selvedge.actors.audit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands of an entity since an event.
+ * A change that an event makes to the current facts about an entity in the audit log.
  *
- * @param part what of it: of each part one fact stands at a time
- * @param fact null when nothing stands any more
- * @param isFound whether it may have stood before the event: if it did, it goes on
+ * @param part the aspect of the entity that changes; each part has at most one fact at a time
+ * @param fact the new fact, or null if the part no longer has a fact
+ * @param isFound whether the fact may already have been true before the event; if the same fact is on record, that fact keeps its start time
  */
 public record FactChange(String part, @Nullable Fact fact, boolean isFound) {
     public FactChange(String part, @Nullable Fact fact) {
         this(part, fact, false);
     }
 
-    /** Whether what stood before goes on. */
+    /**
+     * Returns whether this change only confirms the previous fact, which then remains in effect with its original start time.
+     */
     boolean goesOn(@Nullable Fact before) {
         return isFound
                 && fact != null
@@ -24,7 +26,9 @@ public record FactChange(String part, @Nullable Fact fact, boolean isFound) {
                 && (fact.equals(before) || before.equals(after(null)));
     }
 
-    /** What stands in place of what stood before. */
+    /**
+     * Returns the fact that replaces the previous fact. A tunnel state that a node found without any earlier state on record is marked as undated.
+     */
     @Nullable Fact after(@Nullable Fact before) {
         return isFound && before == null && fact instanceof Fact.TunnelEnd end
                 ? new Fact.TunnelEnd(end.reporter(), end.health(), end.detail(), true)

@@ -9,15 +9,14 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One event of an entity, as the audit keeps it.
+ * One event in the audit history of an entity, with a human-readable summary for the history command.
  *
- * @param sequence counts the entity's events from 1, in the order in which they were journaled
- * @param event which, in a word: {@code declared}, {@code established}
- * @param says what happened, in a sentence for people
- * @param happened by the fabric's logical clock: history is in this order
- * @param nodeTime by the clock of the node that reported it; null for what the authority decided
- * @param receivedAt when the authority heard of it, or decided it
- * @param reporter the node that reported it; null for what the authority decided
+ * @param sequence the event's position in the entity's journal, starting at 1
+ * @param event the event's name, such as {@code declared} or {@code established}
+ * @param happened the time of the event on the fabric's hybrid logical clock, which orders the history
+ * @param nodeTime the time on the reporting node's clock, or null for a decision of the authority
+ * @param receivedAt the time at which the authority received the report or made the decision
+ * @param reporter the reporting node, or null for a decision of the authority
  * @param details the event itself, as JSON
  */
 public record HistoryEntry(

@@ -10,10 +10,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The order in which entries of one entity happened. That is the order of their times, but for a
- * tunnel's end: its two ends look at their paths each in its own time, by clocks that differ. A
- * tunnel carries as long as both have it, so what one end saw of that was before the other gave it
- * up, whatever the times say.
+ * Sorts the history entries of one entity into the order in which they happened.
+ *
+ * <p>Entries are sorted by time, except for the removal of a tunnel. The two nodes of a tunnel poll its state at different times and have different clocks. A tunnel works only while both nodes have it, so one node's report of a working tunnel is placed before the other node's removal, regardless of the timestamps.
  */
 final class HistoryOrder {
     static final Comparator<HistoryEntry> BY_TIME =
@@ -26,7 +25,9 @@ final class HistoryOrder {
 
     private HistoryOrder() {}
 
-    /** Where an end of a tunnel is in its life. */
+    /**
+     * Tracks the most recent history entries that one node of a tunnel reported.
+     */
     private static final class End {
         int planned = -1;
         int removed = -1;
@@ -45,7 +46,7 @@ final class HistoryOrder {
             var entry = byTime.get(i);
             ordered.add(entry);
             if (entry.reporter() == null) {
-                continue; // decided, not told
+                continue; // The entry is a decision of the authority, not a node's report.
             }
             var own = ends.computeIfAbsent(entry.reporter(), _ -> new End(entry));
             own.last = entry;

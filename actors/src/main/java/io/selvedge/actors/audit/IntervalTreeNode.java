@@ -6,46 +6,59 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where an interval of time is filed, so that those around a moment are found by two dozen look-ups
- * in plain indexes, however many there are: the relational interval tree (Kriegel, Pötke, Seidl,
- * 2000). Each moment is a node of one binary tree over all milliseconds; an interval lies at the
- * topmost node in it.
+ * Computes the nodes of a relational interval tree (Kriegel, Pötke and Seidl, 2000). The tree finds all time intervals that contain a given time with about two dozen lookups in ordinary SQL indexes, regardless of the number of intervals.
+ *
+ * <p>Every millisecond is a node of one virtual binary tree. An interval is stored under the topmost node that it contains.
  */
 final class IntervalTreeNode {
-    /** Of intervals that have not ended; no moment. */
+    /**
+     * The special tree node of intervals that have not ended. It does not represent a time.
+     */
     static final long OPEN = -1;
 
-    /** Of intervals in which nothing stands: never looked for. */
+    /**
+     * The special tree node of intervals without a fact. Queries never search this node.
+     */
     static final long GONE = -2;
 
-    /** Later than any moment. */
+    /**
+     * The end time of an open interval, which is later than any real time.
+     */
     static final long NEVER = Long.MAX_VALUE;
 
     private static final int LEVELS = 43;
 
-    /** The last moment of the tree, in the year 2248. */
+    /**
+     * The latest time that the interval tree can represent, in the year 2248.
+     */
     static final long LATEST = (1L << LEVELS) - 1;
 
     private IntervalTreeNode() {}
 
-    /** The node of the moments from {@code begins}, above 0, until before {@code ends}. */
+    /**
+     * Returns the tree node of the interval from {@code begins} (inclusive, at least 1) to {@code ends} (exclusive), both in milliseconds.
+     */
     static long of(long begins, long ends) {
         if (ends == NEVER) {
             return OPEN;
         }
         long last = ends - 1;
         if (begins < 1 || last < begins) {
-            throw new IllegalArgumentException("no interval: " + begins + " to " + ends);
+            throw new IllegalArgumentException("invalid time interval: " + begins + " to " + ends);
         }
         return last & -Long.highestOneBit((begins - 1) ^ last);
     }
 
-    /** The nodes before {@code moment} at which intervals may lie that reach beyond it. */
+    /**
+     * Returns the tree nodes before {@code moment} whose intervals may extend past that time.
+     */
     static List<Long> before(long moment) {
         return ancestors(moment).stream().filter(node -> node < moment).toList();
     }
 
-    /** The nodes from {@code moment} on at which intervals may lie that begin by then. */
+    /**
+     * Returns the tree nodes at or after {@code moment} whose intervals may have started by that time.
+     */
     static List<Long> from(long moment) {
         return ancestors(moment).stream().filter(node -> node >= moment).toList();
     }

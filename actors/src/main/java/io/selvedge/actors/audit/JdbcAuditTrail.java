@@ -18,7 +18,9 @@ import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** The audit in the tables of the journal's database, as {@link JdbcRecorder} fills them. */
+/**
+ * Answers audit queries from the tables that {@link JdbcRecorder} fills in the journal's database.
+ */
 public final class JdbcAuditTrail implements AuditTrail {
     private static final String NOTES =
             Query.NOTES.stream().map("'%s'"::formatted).collect(Collectors.joining(", "));
@@ -26,7 +28,9 @@ public final class JdbcAuditTrail implements AuditTrail {
     private final DataSource database;
 
     /**
-     * @param database connections in auto-commit mode
+     * Creates an audit trail that reads from the given database.
+     *
+     * @param database a source of connections in auto-commit mode
      */
     public JdbcAuditTrail(DataSource database) {
         this.database = database;
@@ -50,7 +54,8 @@ public final class JdbcAuditTrail implements AuditTrail {
         long millis = Math.clamp(moment.toEpochMilli(), 1, IntervalTreeNode.LATEST);
         var assembly = new StatusAssembly();
         try (var connection = database.getConnection()) {
-            // In auto-commit mode PostgreSQL's driver reads all rows before it gives the first.
+            // In auto-commit mode, the PostgreSQL driver loads all rows before it returns the first
+            // row.
             connection.setAutoCommit(false);
             try (var query = connection.prepareStatement(standing(millis))) {
                 query.setFetchSize(1_000);
@@ -81,7 +86,9 @@ public final class JdbcAuditTrail implements AuditTrail {
         }
     }
 
-    /** All numbers are ours: written out, they let both databases plan for them. */
+    /**
+     * Builds the SQL query for the facts that are valid at a time. The numbers are computed here, so they are safe to inline, which lets both H2 and PostgreSQL plan the query for the actual values.
+     */
     private static String standing(long millis) {
         var select = "SELECT kind, entity, begins, fact FROM standing s ";
         var join = "JOIN (VALUES %s) AS n (node) ON s.fork = n.node ";

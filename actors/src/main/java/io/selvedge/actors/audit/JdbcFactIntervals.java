@@ -10,8 +10,7 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps what stood when, as intervals: a new standing ends the one before it, and lasts until the
- * one after it, if what came late belongs between two.
+ * Stores the time interval during which each audit fact is valid. A new fact ends the interval of the previous fact. A fact that arrives late and belongs between two others is valid until the following fact starts.
  */
 final class JdbcFactIntervals implements AutoCloseable {
     private static final String OF_PART =
@@ -71,7 +70,7 @@ final class JdbcFactIntervals implements AutoCloseable {
                 return;
             }
             if (interval.begins() == begins) {
-                // Within one millisecond, the later event counts.
+                // If two events have the same millisecond, the later event wins.
                 Sql.bind(delete, kind, id, part, begins).executeUpdate();
             } else {
                 long node = treeNode(previous, interval.begins(), begins);
@@ -101,7 +100,7 @@ final class JdbcFactIntervals implements AutoCloseable {
                 update;
                 delete;
                 insert) {
-            // All are closed, whichever of them fails.
+            // try-with-resources closes every statement, even if closing one of them fails.
         }
     }
 }

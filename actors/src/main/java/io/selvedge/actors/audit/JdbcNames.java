@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The names in the tables, over a connection that the caller holds. */
+/**
+ * Resolves entity names from the audit tables, using a connection that the caller owns.
+ */
 record JdbcNames(Connection connection) implements DisplayNames {
     @Override
     public SortedMap<EntityKind, String> named(String name) {

@@ -7,7 +7,9 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 
-/** Keeps the names of entities: the latest to have a name is who is meant by it. */
+/**
+ * Writes entity names to the audit tables. If several entities have had the same name, the name refers to the entity that received it last.
+ */
 final class JdbcNaming implements AutoCloseable {
     private final PreparedStatement update;
     private final PreparedStatement insert;

@@ -14,8 +14,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes happenings in the transaction of its caller, who commits. Should two write at once, the
- * key of {@code history} lets one of them: nothing is told twice.
+ * Writes audit events to the database within the caller's transaction, which the caller commits. If two writers record the same event concurrently, the primary key of the {@code history} table rejects one of them, so no event is recorded twice.
  */
 final class JdbcRecorder {
     private static final String HISTORY =
@@ -27,13 +26,15 @@ final class JdbcRecorder {
 
     private final Connection connection;
 
-    /** What was asked since the last write. */
+    /**
+     * Caches the last recorded position of each entity that was looked up since the last write.
+     */
     private final Map<EntityId, Last> asked = new HashMap<>();
 
     /**
-     * How far an entity's events are recorded.
+     * The position up to which an entity's events are recorded in the audit tables.
      *
-     * @param happened the latest moment of any, which need not be the last one's
+     * @param happened the latest time of any recorded event, which is not necessarily the time of the last event
      */
     record Last(long sequence, Hlc happened) {
         static final Last NONE = new Last(0, Hlc.ZERO);
@@ -86,7 +87,9 @@ final class JdbcRecorder {
         return known;
     }
 
-    /** Both orders have an index. */
+    /**
+     * Reads an entity's first history row in the given sort order. Both orders in use have an index.
+     */
     private Last first(EntityId entity, String order) throws SQLException {
         var sql =
                 "SELECT sequence_number, happened, tick FROM history WHERE kind = ? AND entity = ?"
@@ -105,7 +108,7 @@ final class JdbcRecorder {
             long sequence = each.entry().sequence();
             if (sequence > before + 1) {
                 throw new IllegalArgumentException(
-                        "%s lacks event %d".formatted(each.entity(), before + 1));
+                        "audit history of %s is missing event %d".formatted(each.entity(), before + 1));
             }
             if (sequence == before + 1) {
                 last.put(each.entity(), sequence);

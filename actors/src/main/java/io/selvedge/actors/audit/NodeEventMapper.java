@@ -16,7 +16,9 @@ import io.selvedge.model.Subject;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What a Node decided, and what it reported. */
+/**
+ * Converts the events of a Node entity, including the node's own reports, to audit events.
+ */
 final class NodeEventMapper {
     private static final String WANTED = "wanted";
     private static final String ALLOTTED = "allotted";
@@ -27,12 +29,12 @@ final class NodeEventMapper {
     static EventMapper read(EntityId node, NodeEvent event) {
         return switch (event) {
             case NodeEvent.Declared(var mandate, var spec) ->
-                    said("%s is wanted, %s".formatted(spec.node().name(), place(spec)))
-                            .wanted(mandate, "its manifest says so")
+                    said("node %s declared %s".formatted(spec.node().name(), place(spec)))
+                            .wanted(mandate, "declared in a manifest")
                             .standing(new FactChange(WANTED, fact(spec)))
                             .named(spec.node().name());
             case NodeEvent.Removed(var mandate, var why) ->
-                    said("it is no node any more")
+                    said("node removed from the fabric")
                             .wanted(mandate, says(why))
                             .standing(
                                     new FactChange(WANTED, null),
@@ -40,7 +42,7 @@ final class NodeEventMapper {
                                     new FactChange(PROBLEM, null));
             case NodeEvent.Granted(_, var given) -> {
                 var pods = texts(given.podCidrs());
-                yield said("got %s, pods of %s".formatted(given.fabricAddress(), pods))
+                yield said("allocated fabric address %s and pod CIDRs %s".formatted(given.fabricAddress(), pods))
                         .standing(
                                 new FactChange(
                                         ALLOTTED,
@@ -53,9 +55,9 @@ final class NodeEventMapper {
             case NodeEvent.Recovered(var record) -> EventMapper.recovered(record);
             case NodeEvent.Published(var record) -> EventMapper.published(record);
             case NodeEvent.EpochOpened(var epoch, _, _) ->
-                    said("its reports are numbered anew, in epoch %d".formatted(epoch));
+                    said("report numbering restarted in epoch %d".formatted(epoch));
             case NodeEvent.Missed(var first, var last, var at, var hlc, var receivedAt) ->
-                    said("its reports %d to %d are lost".formatted(first.number(), last))
+                    said("reports %d to %d of the node were lost".formatted(first.number(), last))
                             .told(new Told(node.id(), at, hlc, receivedAt));
             case NodeEvent.Reported it ->
                     said(says(it.understood()))
@@ -68,49 +70,49 @@ final class NodeEventMapper {
                                             it.receivedAt()));
             case NodeEvent.Told(var peer, var upTo) ->
                     said(
-                            "what it reported of its tunnel to %s, up to %s, is there"
+                            "reports about the tunnel to %s were journaled up to report %s"
                                     .formatted(peer.uid(), upTo));
         };
     }
 
     private static String says(@Nullable RemovalReason why) {
         return switch (why) {
-            case REVOKED -> "its keys were revoked";
-            case UNDECLARED -> "its manifest is gone";
-            case null -> "its keys were revoked, or its manifest is gone";
+            case REVOKED -> "the node's keys were revoked";
+            case UNDECLARED -> "the node's manifest was deleted";
+            case null -> "the node's keys were revoked or its manifest was deleted";
         };
     }
 
     private static String says(Report report) {
         return switch (report) {
-            case Report.Started _ -> "its process started";
+            case Report.Started _ -> "node agent started";
             case Report.PlanChanged(var added, var removed, _) ->
-                    "its plan changed: %d added, %d removed".formatted(added, removed);
+                    "desired state changed: %d resources or peers added, %d removed".formatted(added, removed);
             case Report.Tunnel(var peer, var stage, var way, _) ->
-                    TunnelEventMapper.says(stage, way) + ", to " + peer.uid();
+                    TunnelEventMapper.says(stage, way) + " (peer " + peer.uid() + ")";
             case Report.Inventory(_, var peers, _) ->
                     peers.isEmpty()
-                            ? "it plans no tunnels"
+                            ? "the node has no planned tunnels"
                             : peers.stream()
                                     .map(Subject::uid)
-                                    .collect(Collectors.joining(", ", "it plans tunnels to ", ""));
+                                    .collect(Collectors.joining(", ", "the node has planned tunnels to ", ""));
             case Report.RecordRefused(var from, var times, _) ->
                     times == 1
-                            ? "it refused what %s sent".formatted(from)
-                            : "it refused what %s sent, %d times".formatted(from, times);
+                            ? "rejected a record from %s".formatted(from)
+                            : "rejected records from %s (%d times)".formatted(from, times);
             case Report.DriftHealed(var driver, var operations, _) ->
                     operations == 1
-                            ? "it healed " + driver
-                            : "it healed what others changed of %s, by %d operations"
+                            ? "repaired configuration drift in " + driver
+                            : "repaired configuration drift in %s (%d operations)"
                                     .formatted(driver, operations);
             case Report.Fault(var part, var mended, _) ->
-                    "its part '%s' %s".formatted(part, mended ? "is well again" : "has a fault");
+                    "component '%s' %s".formatted(part, mended ? "recovered from a fault" : "has a fault");
             case Report.Gap(var why, var numbers, _) ->
                     switch (why) {
-                        case NO_ROOM -> "it had no room for %d reports".formatted(numbers);
-                        case DISK -> "its disk lost reports, %d or more".formatted(numbers);
+                        case NO_ROOM -> "dropped %d reports because the outbox was full".formatted(numbers);
+                        case DISK -> "lost at least %d reports that were stored on the node's disk".formatted(numbers);
                     };
-            case Report.Unknown _ -> "it reported what only a newer version understands";
+            case Report.Unknown _ -> "received a report that requires a newer version of Selvedge";
         };
     }
 
@@ -130,7 +132,7 @@ final class NodeEventMapper {
         var roles = String.join(" and ", texts(spec.node().roles()));
         return spec.node().site().isEmpty()
                 ? "as " + roles
-                : "as %s at %s".formatted(roles, spec.node().site());
+                : "as %s at site %s".formatted(roles, spec.node().site());
     }
 
     private static Fact.OfNode fact(NodeSpec spec) {

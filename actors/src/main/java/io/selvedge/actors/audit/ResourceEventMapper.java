@@ -11,7 +11,9 @@ import io.selvedge.model.Payload.Community;
 import io.selvedge.model.ServiceSpec;
 import org.jspecify.annotations.Nullable;
 
-/** What Communities and services decided. */
+/**
+ * Converts the events of Community and service entities to audit events.
+ */
 final class ResourceEventMapper {
     private static final String WANTED = "wanted";
 
@@ -27,7 +29,7 @@ final class ResourceEventMapper {
             case ResourceEvent.Declared(var mandate, ServiceSpec spec) ->
                     declared(mandate, "with %d pods", spec.pods().size(), fact(spec));
             case ResourceEvent.Declared(_, var other) ->
-                    throw new IllegalArgumentException(other.type() + " has no name");
+                    throw new IllegalArgumentException("record type " + other.type() + " is neither a Community nor a service");
             case ResourceEvent.Removed(var mandate) -> removed(mandate);
             case ResourceEvent.Recovered(var record) -> EventMapper.recovered(record);
             case ResourceEvent.Published(var record) -> EventMapper.published(record);
@@ -35,14 +37,14 @@ final class ResourceEventMapper {
     }
 
     private static EventMapper declared(IntentVersion mandate, String with, int count, Fact fact) {
-        return said("it is wanted, " + with.formatted(count))
-                .wanted(mandate, "its manifest says so")
+        return said("declared " + with.formatted(count))
+                .wanted(mandate, "declared in a manifest")
                 .standing(new FactChange(WANTED, fact, fact instanceof Fact.OfCommunity));
     }
 
     private static EventMapper removed(IntentVersion mandate) {
-        return said("it is wanted no more")
-                .wanted(mandate, "its manifest is gone")
+        return said("removed from the fabric")
+                .wanted(mandate, "the manifest was deleted")
                 .standing(new FactChange(WANTED, (@Nullable Fact) null));
     }
 

@@ -24,11 +24,15 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Puts the facts that stand at a moment together, in whatever order they come. */
+/**
+ * Builds the fabric's status from the audit facts that are valid at one point in time. Facts may be added in any order.
+ */
 final class StatusAssembly {
     private static final String CONNECTOR = Role.CONNECTOR.toString();
 
-    /** A fact, and since when it stands. */
+    /**
+     * A fact about an entity, with the time since which the fact has been valid.
+     */
     record Stood(EntityId entity, Instant since, Fact fact) {}
 
     private final Map<String, Fact.Allotted> allotted = new HashMap<>();
@@ -108,8 +112,7 @@ final class StatusAssembly {
     }
 
     /**
-     * A node that is wanted no more does not say so of its tunnels, and ends all that there was
-     * with it; and what a node says of one to somebody that never was is no tunnel.
+     * Builds a tunnel's status from the reports of its nodes. The tunnel is omitted unless both nodes are declared, because a removed node does not report the end of its tunnels, and a node may report a peer that never existed.
      */
     private Stream<Tunnel> tunnel(String id, List<End> said) {
         var ends = List.of(id.split("\\|", 2));
@@ -136,7 +139,9 @@ final class StatusAssembly {
                                 .toList()));
     }
 
-    /** Of the last change; an end that found it as the other had said tells of none. */
+    /**
+     * Returns the time of the tunnel's last state change. A node that only found the tunnel in the state that its peer had already reported does not mark a change.
+     */
     private Instant since(String id, List<End> said) {
         var byTime = said.stream().sorted(Comparator.comparing(End::since)).toList();
         var last = byTime.getLast();
@@ -150,7 +155,9 @@ final class StatusAssembly {
         return node.backbone() == null || node.backbone().contains(peer);
     }
 
-    /** One that a grant names, and that no connector and no Community has a use for. */
+    /**
+     * Returns whether a tunnel is used only for control traffic: one node lists the other as a backbone peer, neither node is a connector, and they share no Community.
+     */
     private boolean isBackbone(String one, String other) {
         var a = node(one);
         var b = node(other);
@@ -172,7 +179,9 @@ final class StatusAssembly {
                 : Stream.of();
     }
 
-    /** A subject that is no node at the moment stays what it is. */
+    /**
+     * Returns the name of the node with the given subject, or the subject itself if no such node is declared at this time.
+     */
     private String name(String subject) {
         var node = node(subject);
         return node == null ? subject : node.name();

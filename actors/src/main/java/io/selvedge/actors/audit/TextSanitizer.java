@@ -5,8 +5,7 @@ package io.selvedge.actors.audit;
 import java.util.regex.Pattern;
 
 /**
- * What nodes say, fit for a table and a terminal: no database stores a NUL in text, and no node is
- * to move an operator's cursor.
+ * Replaces control characters in text that nodes report. Databases cannot store NUL in a text column, and a node must not be able to send escape sequences to an operator's terminal.
  */
 final class TextSanitizer {
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");

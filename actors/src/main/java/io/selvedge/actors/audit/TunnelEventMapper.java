@@ -12,7 +12,9 @@ import io.selvedge.model.Report.Stage;
 import io.selvedge.model.Report.Way;
 import java.util.stream.Stream;
 
-/** What happened to a Tunnel. */
+/**
+ * Converts the events of a Tunnel entity to audit events.
+ */
 final class TunnelEventMapper {
     private TunnelEventMapper() {}
 
@@ -24,11 +26,12 @@ final class TunnelEventMapper {
                     told(Stage.ESTABLISHED, account, TunnelHealth.ESTABLISHED);
             case TunnelEvent.Relayed _ -> told(Stage.RELAYED, account, TunnelHealth.RELAYED);
             case TunnelEvent.Lost _ -> told(Stage.LOST, account, TunnelHealth.LOST);
-            // It moves from one path of its own to another, and stands.
+            // The tunnel switches from one direct path to another and remains established.
             case TunnelEvent.Moved _ -> told(Stage.MOVED, account, TunnelHealth.ESTABLISHED);
             case TunnelEvent.Rekeyed _ -> told(Stage.REKEYED, account);
             case TunnelEvent.Refused _ -> told(Stage.REFUSED, account, TunnelHealth.REFUSED);
-            // It takes two: the other end may never speak again.
+            // A tunnel needs both nodes, and the other node may never report again, so clear both
+            // ends.
             case TunnelEvent.Removed _ ->
                     told(Stage.REMOVED, account)
                             .standing(
@@ -40,14 +43,14 @@ final class TunnelEventMapper {
 
     static String says(Stage stage, Way way) {
         return switch (stage) {
-            case PLANNED -> "the tunnel is planned";
-            case ESTABLISHED -> "the tunnel stands: " + says(way);
-            case RELAYED -> "a relay carries the tunnel";
-            case LOST -> "nothing carries the tunnel";
-            case MOVED -> "the tunnel moved: " + says(way);
-            case REKEYED -> "the tunnel has new keys";
-            case REFUSED -> "the tunnel was refused";
-            case REMOVED -> "the tunnel is planned no more";
+            case PLANNED -> "tunnel planned";
+            case ESTABLISHED -> "tunnel established: " + says(way);
+            case RELAYED -> "tunnel traffic goes through a relay";
+            case LOST -> "tunnel down: no working path";
+            case MOVED -> "tunnel path changed: " + says(way);
+            case REKEYED -> "tunnel rekeyed";
+            case REFUSED -> "tunnel rejected by one of its nodes";
+            case REMOVED -> "tunnel no longer planned";
         };
     }
 

@@ -5,7 +5,9 @@ package io.selvedge.actors.audit;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.Locale;
 
-/** How a tunnel is, from worst to best: of two ends that differ, the worse one is right. */
+/**
+ * The state of a tunnel in the audit log, ordered from worst to best. If the two nodes of a tunnel report different states, the worse state applies.
+ */
 public enum TunnelHealth {
     @JsonProperty("refused")
     REFUSED,

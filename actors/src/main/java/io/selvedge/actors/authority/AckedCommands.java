@@ -12,14 +12,15 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What entities have confirmed of what is wanted of them, so that each hears of changes alone. Good
- * for as long as nobody else commands them. Owned by one thread.
+ * Remembers the desired state that each entity has acknowledged, so that only changes are sent to it. The cache is valid only while no other sender commands the entities. Not thread-safe.
  */
 public final class AckedCommands {
     private final Map<EntityId, Object> wanted = new HashMap<>();
     private IntentVersion mandate = IntentVersion.NONE;
 
-    /** Forgets all, unless the mandate is the one that was left. */
+    /**
+     * Clears the cache unless the current intent version is the version that this sender last saw.
+     */
     public void resume(IntentVersion current) {
         if (!current.equals(mandate)) {
             forget();
@@ -31,12 +32,16 @@ public final class AckedCommands {
         wanted.clear();
     }
 
-    /** The mandate after so many changes of one's own. */
+    /**
+     * Advances the expected intent revision by the number of changes that this sender has made.
+     */
     public void advance(int changes) {
         mandate = new IntentVersion(mandate.epoch(), mandate.revision() + changes);
     }
 
-    /** Who is told news has confirmed nothing until it answers. */
+    /**
+     * Returns whether a command differs from the entity's last acknowledged command. If so, the old acknowledgement is discarded until the entity replies.
+     */
     boolean isNews(EntityId to, EntityCommand command) {
         boolean news = !wanted(command).equals(wanted.get(to));
         if (news) {
@@ -49,7 +54,9 @@ public final class AckedCommands {
         wanted.put(envelope.to(), wanted(envelope.command()));
     }
 
-    /** In whose name ever. */
+    /**
+     * Returns the desired state that a command contains, without its intent version.
+     */
     private static Object wanted(EntityCommand command) {
         return switch (command) {
             case NodeCommand.Declare(_, var spec) -> spec;

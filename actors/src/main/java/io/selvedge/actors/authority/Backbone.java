@@ -17,10 +17,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Which edges keep a tunnel for control alone: each site has two links to other sites, where one
- * end has a public address. Partners are drawn by rendezvous hashing, so that a site that comes or
- * goes moves few links, and nobody needs to agree. A site that others draw has more than two, up to
- * {@value #LINKS_MAX}: with few public addresses, some sites are left to the connectors.
+ * Selects the backbone tunnels, which connect edges of different sites for control traffic only. Each site selects two partner sites, and at least one end of each link must have a public address.
+ *
+ * <p>Partners are selected by rendezvous hashing, so adding or removing a site moves few links and needs no coordination. A site that other sites select has more than two links, up to {@value #LINKS_MAX}. If few sites have public addresses, some sites therefore depend on the connectors alone.
  */
 public final class Backbone {
     private static final int LINKS = 2;
@@ -28,13 +27,19 @@ public final class Backbone {
 
     private Backbone() {}
 
-    /** An edge that may hold an end. */
+    /**
+     * An edge that can terminate a backbone link.
+     */
     private record End(String name, long hash, boolean isPublic) {}
 
-    /** A site and its ends: those with public addresses, if it has any. */
+    /**
+     * A site and its candidate edges for backbone links. If any edge of the site has a public address, only such edges are candidates.
+     */
     private record Ends(String site, long hash, boolean isPublic, List<End> ends) {}
 
-    /** The backbone peers of each node that has any, by name; always both ways. */
+    /**
+     * Returns the names of the backbone peers of each node that has any. The relation is symmetric.
+     */
     public static Map<String, SortedSet<String>> of(Collection<NodeIntent> nodes) {
         var sites = sites(nodes);
         var open = sites.stream().filter(Ends::isPublic).toList();
@@ -50,7 +55,9 @@ public final class Backbone {
         return peers;
     }
 
-    /** Those that score lowest of all that have room, in one pass over them. */
+    /**
+     * Selects a site's partners in one pass: the sites with the lowest hash scores that are below the link limit.
+     */
     private static List<Ends> nearest(Ends site, List<Ends> among, Map<String, Set<String>> links) {
         var nearest = new ArrayList<Ends>();
         var order =
@@ -72,7 +79,9 @@ public final class Backbone {
         return nearest;
     }
 
-    /** The site of a node; one without is a site of its own. */
+    /**
+     * Returns the name of a node's site. A node without a site forms a site of its own, named after the node.
+     */
     public static String site(NodeIntent node) {
         return node.site().isEmpty() ? node.name() : node.site();
     }
@@ -101,7 +110,9 @@ public final class Backbone {
         peers.computeIfAbsent(to, _ -> new TreeSet<>()).add(from);
     }
 
-    /** The end of the link in a site: drawn by the other site, so that links spread over it. */
+    /**
+     * Selects the edge that terminates a link in a site. The choice depends on the hash of the remote site, so that links are spread across the site's edges.
+     */
     private static String end(Ends site, Ends other) {
         return site.ends().stream()
                 .min(
@@ -111,12 +122,16 @@ public final class Backbone {
                 .orElseThrow();
     }
 
-    /** The same both ways. */
+    /**
+     * Returns the rendezvous hashing score of two hashes, which does not depend on their order.
+     */
     private static long score(long a, long b) {
         return mixed(mixed(Math.min(a, b)) + Math.max(a, b));
     }
 
-    /** FNV-1a, then mixed: names that differ in their last letter alone must not stay close. */
+    /**
+     * Hashes a name with FNV-1a and then mixes the bits, so that names that differ only in their last letter get unrelated hashes.
+     */
     private static long hash(String name) {
         long hash = 0xcbf29ce484222325L;
         for (int i = 0; i < name.length(); i++) {
@@ -125,7 +140,9 @@ public final class Backbone {
         return mixed(hash);
     }
 
-    /** The finalizer of MurmurHash3. */
+    /**
+     * Mixes the bits of a hash with the MurmurHash3 finalizer.
+     */
     private static long mixed(long value) {
         long mixed = (value ^ (value >>> 33)) * 0xff51afd7ed558ccdL;
         mixed = (mixed ^ (mixed >>> 33)) * 0xc4ceb9fe1a85ec53L;

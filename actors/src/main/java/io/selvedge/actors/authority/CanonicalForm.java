@@ -14,10 +14,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as text that tells what they say and nothing else, for digests that outlive a version.
- * What is empty, zero or false is left out, so a field that is added changes only what uses it; the
- * order and the types of fields do not matter. Every text has its length before it, so none can
- * look like another.
+ * Encodes Java records as canonical text, for digests that must remain stable across releases.
+ *
+ * <p>Empty, zero and false values are omitted, so a new field changes only the digests of values that use it. The order and types of fields do not affect the result, but their names do. Every part is prefixed with its length, which makes the encoding unambiguous.
  */
 final class CanonicalForm {
     private static final ClassValue<List<RecordComponent>> FIELDS =
@@ -82,7 +81,7 @@ final class CanonicalForm {
         try {
             return field.getAccessor().invoke(value);
         } catch (ReflectiveOperationException hidden) {
-            throw new IllegalArgumentException(field + " cannot be read", hidden);
+            throw new IllegalArgumentException("failed to read record component " + field, hidden);
         }
     }
 }

@@ -20,15 +20,17 @@ import io.selvedge.replication.record.Signer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The pure entities of one fabric, by their ids.
+ * Creates the business logic of any entity of one fabric from the entity's id.
  *
- * @param signer with the authority's record key
+ * @param signer signs with the authority's record key
  */
 public record EntityCores(String cluster, Signer signer) {
     private static final Bytes SEAL =
             Bytes.of("selvedge: messages between entities".getBytes(StandardCharsets.UTF_8));
 
-    /** A secret that whoever has the authority's record key can make, and nobody else. */
+    /**
+     * Derives the HMAC key for messages between entities. Only a holder of the authority's private record key can compute this key.
+     */
     public Bytes sealKey() {
         return Sha256.of(signer.sign(SEAL));
     }

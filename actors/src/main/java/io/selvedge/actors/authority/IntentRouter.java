@@ -41,9 +41,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Who must hear what of an intent. The Cluster first ({@link #intend}); once it has taken the
- * intent in, its directory tells who everybody is, and the others hear ({@link #route}). All of it
- * may be said again, in any order: whoever feeds entities does so until none decides anything.
+ * Translates an intent (the desired state of the fabric) into commands for the authority's entities.
+ *
+ * <p>{@link #intend} creates the commands for the Fabric entity, which must be sent first. After the Fabric entity has accepted the intent, its directory provides the uid of each node, and {@link #route} creates the commands for all other entities. Commands may be repeated in any order. The caller repeats them until no entity persists a new event.
  */
 public final class IntentRouter {
     private final Intent intent;
@@ -54,15 +54,19 @@ public final class IntentRouter {
     private final IntentRouterCache memory;
 
     /**
-     * @param keys that nodes are registered with, by name
+     * Creates a router for an intent in which no node's keys are revoked.
+     *
+     * @param keys the registered keys of each node, by node name
      */
     public IntentRouter(Intent intent, SortedMap<String, NodeKeys> keys) {
         this(intent, keys, new TreeSet<>(), MessageChunks.SIZE);
     }
 
     /**
-     * @param revoked the nodes that are not wanted because their keys were revoked
-     * @param memory of whoever routes one intent after the other
+     * Creates a router that reuses cached results from earlier intents.
+     *
+     * @param revoked the names of the nodes that are removed because their keys were revoked
+     * @param memory the cache that the caller reuses for successive intents
      */
     public IntentRouter(
             Intent intent,
@@ -73,7 +77,9 @@ public final class IntentRouter {
     }
 
     /**
-     * @param portion how much of an intent the Cluster hears at once
+     * Creates a router with a custom chunk size.
+     *
+     * @param portion the approximate maximum size of the changes in one command to the Fabric entity, in bytes
      */
     IntentRouter(
             Intent intent,
@@ -98,9 +104,9 @@ public final class IntentRouter {
     }
 
     /**
-     * What others hear, and what an operator should know.
+     * The commands to send to entities, and the problems to report to the operator.
      *
-     * @param problems sentences that name what is wrong and what to do
+     * @param problems messages that each describe an error and its fix
      */
     public record Routes(List<CommandEnvelope> outgoing, List<String> problems) {
         public Routes {
@@ -110,11 +116,10 @@ public final class IntentRouter {
     }
 
     /**
-     * What the Cluster hears, in this order. The intent counts once a directory is left with
-     * changes for one message; with more of them, ask for the directory again when they were heard.
+     * Returns the commands for the Fabric entity, which must be sent in order. The intent takes effect only when the remaining changes fit in one command. If this method returns several commands, send them, read the directory again and call this method again.
      *
-     * @param known of who is in the fabric now
-     * @param localRoutes what the authority's host reaches already
+     * @param known the current directory of the fabric's nodes
+     * @param localRoutes the prefixes that the authority's host already has routes to
      * @param chance 32 random bytes
      */
     public Routes intend(NodeDirectory known, SortedSet<Cidr> localRoutes, Bytes chance) {
@@ -151,19 +156,25 @@ public final class IntentRouter {
         return new Routes(outgoing, List.of());
     }
 
-    /** What the others hear; nothing while the directory is of another intent. */
+    /**
+     * Returns the commands for the node, Community and service entities. The result is empty if the directory belongs to a different intent.
+     */
     public Routes route(NodeDirectory directory) {
         return route(directory, new AckedCommands());
     }
 
-    /** The same, less what they have confirmed. */
+    /**
+     * Returns the commands for the node, Community and service entities, except for commands that they have already acknowledged.
+     */
     public Routes route(NodeDirectory directory, AckedCommands confirmed) {
         return digest.equals(directory.digest())
                 ? new Routing(directory, confirmed).routes()
                 : new Routes(List.of(), List.of());
     }
 
-    /** Of a service by its bytes: its words are long, and there may be thousands to measure. */
+    /**
+     * Estimates the size of a command in bytes. A service is measured by its binary encoding, because its text form is long and there may be thousands of services.
+     */
     private static int size(EntityCommand command) {
         return command instanceof ResourceCommand.Declare(_, ServiceSpec spec)
                 ? 2 * RecordCodec.payload(spec).size()
@@ -171,15 +182,14 @@ public final class IntentRouter {
     }
 
     private static String tooLarge(String kind, String name) {
-        return "%s %s is larger than what cloud nodes tell each other at once (%d bytes): make several of it"
+        return ("%s %s exceeds the maximum size of a message between cloud nodes (%d" + " bytes): split it into several smaller objects")
                 .formatted(kind, name, MessageChunks.SIZE);
     }
 
     /**
-     * Who hears of the authority's records that the fabric holds. Say so after a start, before any
-     * intent, and again until no entity decides anything; whoever lost records takes them back.
+     * Returns the commands that deliver the authority's records found in the fabric to the entities that own them, so that an entity can recover records that its journal lost. Send these commands at startup, before any intent, and repeat them until no entity persists a new event.
      *
-     * @param writers of the directory, or of an authority that knows nothing any more
+     * @param writers maps each record to its entity, based on the directory or, if the journal was lost, on the record alone
      */
     public static List<CommandEnvelope> found(
             SlotOwners writers, Collection<SignedRecord> records) {
@@ -201,11 +211,13 @@ public final class IntentRouter {
             case CLUSTER -> new FabricCommand.Found(records);
             case NODE -> new NodeCommand.Found(records);
             case COMMUNITY, SERVICE -> new ResourceCommand.Found(kind, records);
-            case TUNNEL -> throw new IllegalArgumentException("a tunnel writes nothing");
+            case TUNNEL -> throw new IllegalArgumentException("a Tunnel entity does not publish records");
         };
     }
 
-    /** One routing under way. */
+    /**
+     * The state of one routing pass over an intent.
+     */
     private final class Routing {
         private final NodeDirectory directory;
         private final AckedCommands confirmed;
@@ -277,11 +289,11 @@ public final class IntentRouter {
             var member = directory.members().get(name);
             if (member == null) {
                 problems.add(
-                        "node %s has the uid %s, which another name had before; give it a uid of its own"
+                        ("node %s has uid %s, which was already used under a" + " different name; assign a unique uid")
                                 .formatted(name, node.uid()));
             } else if (!node.uid().isEmpty() && !node.uid().equals(member.uid())) {
                 problems.add(
-                        "node %s has the uid %s in its manifest, but the fabric knows it by %s and keeps that; remove metadata.uid"
+                        ("node %s has uid %s in its manifest, but the fabric" + " continues to use the existing uid %s for it; remove" + " metadata.uid")
                                 .formatted(name, node.uid(), member.uid()));
             }
         }
@@ -293,7 +305,7 @@ public final class IntentRouter {
                 var subject = present.get(member.substring(member.indexOf('.') + 1));
                 if (subject == null || !member.startsWith(own)) {
                     problems.add(
-                            "Community %s names %s, which is no node of the fabric; add the node or take the member out"
+                            ("Community %s lists member %s, which is not in the" + " fabric; add a Node with that name or remove the" + " member")
                                     .formatted(community.name(), member));
                 } else {
                     members.add(subject);
@@ -322,7 +334,7 @@ public final class IntentRouter {
                 var kind = entity.kind().name();
                 problems.add(
                         entity.kind() == EntityKind.SERVICE
-                                ? "Service %s has more pods than a record can name, and stays as it was"
+                                ? ("Service %s was not updated because it has more" + " pods than fit in one record")
                                         .formatted(entity.id())
                                 : tooLarge(
                                         kind.charAt(0) + kind.substring(1).toLowerCase(Locale.ROOT),

@@ -17,8 +17,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was made of the last intent: to compare a large one is cheap, and to digest or route it is
- * not. Owned by one thread.
+ * Caches the digest and the service specs of the last intent. Comparing a large intent is cheap, but hashing and routing it is expensive. Not thread-safe.
  */
 public final class IntentRouterCache {
     private final Memo<Placed, ServiceSpec> specs = new Memo<>();
@@ -26,18 +25,21 @@ public final class IntentRouterCache {
     private String digest = "";
 
     /**
-     * What counts of an intent: of services their names alone, as pods come and go all day, and the
-     * Cluster need not take an intent in for each.
+     * The parts of an intent that its digest covers. Only the names of services are included, because pods change constantly and the Fabric entity does not need a new revision for each change. The component names are part of the digest and must not change.
      */
     private record Digested(
             Intent intent, SortedMap<String, NodeKeys> keys, SortedSet<String> services) {}
 
     /**
-     * @param nodes of its pods, in their order; null for one that is none of the fabric
+     * The cache key of a service spec: the service and the nodes that run its pods.
+     *
+     * @param nodes the subjects of the nodes that run the pods, in order; null for a node that is not in the fabric
      */
     private record Placed(ServiceIntent service, List<@Nullable Subject> nodes) {}
 
-    /** A service as it is published, where the nodes of these names are present. */
+    /**
+     * Returns the service spec to publish, with each pod's node name resolved to a subject through the given map.
+     */
     ServiceSpec spec(String name, ServiceIntent service, Map<String, Subject> present) {
         var nodes = new ArrayList<@Nullable Subject>();
         service.podsByNode().keySet().forEach(node -> nodes.add(present.get(node)));
@@ -53,7 +55,9 @@ public final class IntentRouterCache {
                 });
     }
 
-    /** What tells intents apart. */
+    /**
+     * Returns the digest that identifies an intent and its node keys.
+     */
     String digest(Intent intent, SortedMap<String, NodeKeys> keys) {
         var now =
                 new Digested(

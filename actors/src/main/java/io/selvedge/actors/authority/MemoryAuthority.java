@@ -32,22 +32,23 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All entities in one thread, with journals in memory: messages arrive in an order drawn at random,
- * some twice or not at all, and an entity may crash behind any event. Owned by one thread.
+ * Runs all entities of the authority in one thread, with in-memory journals. Messages are delivered in random order. With fault injection, messages may be duplicated or lost, and an entity may crash after any event. Not thread-safe.
  */
 public final class MemoryAuthority {
     /**
-     * What goes wrong, each with a chance from 0 to 1.
+     * The probabilities of injected faults, each from 0 to 1.
      *
-     * @param crash that a command is cut off behind some of its events
-     * @param twice that a message arrives again later
-     * @param lost that a message does not arrive
+     * @param crash the probability that an entity crashes after persisting only some events of a command
+     * @param twice the probability that a message is delivered again later
+     * @param lost the probability that a message is lost
      */
     public record Faults(double crash, double twice, double lost) {
         public static final Faults NONE = new Faults(0, 0, 0);
     }
 
-    /** One event of one entity. */
+    /**
+     * A journaled event and the entity that it belongs to.
+     */
     public record Journaled(EntityId entity, Object event) {}
 
     private final String cluster;
@@ -73,7 +74,9 @@ public final class MemoryAuthority {
         underWay.add(envelope);
     }
 
-    /** Empty before the fabric was created. */
+    /**
+     * Returns the complete node directory, or empty if the fabric has not been created.
+     */
     public Optional<NodeDirectory> directory() {
         if (!hosted.containsKey(self())) {
             return Optional.empty();
@@ -85,7 +88,9 @@ public final class MemoryAuthority {
         return Optional.of(directory).filter(read -> !read.mandate().equals(IntentVersion.NONE));
     }
 
-    /** Who writes what, as far as the Cluster knows. */
+    /**
+     * Returns the mapping from record slots to the entities that write them, based on the Fabric entity's current state.
+     */
     public SlotOwners writers() {
         return new SlotOwners(
                 cluster,
@@ -108,24 +113,32 @@ public final class MemoryAuthority {
         return query.result().cast(host(id).query(query));
     }
 
-    /** What every entity that was ever told anything has journaled, in its order. */
+    /**
+     * Returns the journaled events, in order, of every entity that has been started.
+     */
     public SortedMap<EntityId, List<Object>> journals() {
         var journals = new TreeMap<EntityId, List<Object>>();
         hosted.forEach((id, host) -> journals.put(id, List.copyOf(host.journal())));
         return journals;
     }
 
-    /** The same in the order in which it happened: any beginning of it is a backup. */
+    /**
+     * Returns the events of all entities in the order in which they were journaled. Any prefix of this list is a valid backup.
+     */
     public List<Journaled> history() {
         return List.copyOf(history);
     }
 
-    /** How long the history is. */
+    /**
+     * Returns the total number of events that all entities have journaled.
+     */
     public int decided() {
         return history.size();
     }
 
-    /** The history from an event on, which has that number, from 0. */
+    /**
+     * Returns the events of all entities, starting at the given zero-based index in the history.
+     */
     public List<Journaled> since(int number) {
         return List.copyOf(history.subList(number, history.size()));
     }
@@ -134,24 +147,32 @@ public final class MemoryAuthority {
         return host(id).state();
     }
 
-    /** What an entity answers, now that it was told so. */
+    /**
+     * Returns the receipt that the target entity would now send for the given command, or null if the command has no receipt.
+     */
     public @Nullable Receipt receipt(CommandEnvelope envelope) {
         return host(envelope.to()).receipt(envelope.command());
     }
 
-    /** What an event of the history published. */
+    /**
+     * Returns the record that a journaled event published, if any.
+     */
     public Optional<SignedRecord> published(Journaled journaled) {
         return host(journaled.entity()).published(journaled.event());
     }
 
-    /** What an operator was told since the last time, each sentence once. */
+    /**
+     * Returns and clears the distinct problem messages that entities have reported since the last call.
+     */
     public SortedSet<String> problems() {
         var said = Collections.unmodifiableSortedSet(new TreeSet<>(problems));
         problems.clear();
         return said;
     }
 
-    /** Puts every entity back to an earlier journal, as from a backup; messages are gone. */
+    /**
+     * Resets every entity to the given journals, as when a backup is restored. Undelivered messages are discarded.
+     */
     public void restore(Map<EntityId, List<Object>> journals) {
         var backup = new ArrayList<Journaled>();
         journals.forEach(
@@ -159,7 +180,9 @@ public final class MemoryAuthority {
         restore(backup);
     }
 
-    /** The same, from a history. */
+    /**
+     * Resets every entity to the given event history, as when a backup is restored. Undelivered messages are discarded.
+     */
     public void restore(List<Journaled> backup) {
         underWay.clear();
         hosted.clear();
@@ -168,7 +191,9 @@ public final class MemoryAuthority {
         history.addAll(backup);
     }
 
-    /** Delivers all that is under way and what follows from it; false when nothing was decided. */
+    /**
+     * Delivers all pending messages and the messages that they trigger. Returns whether any entity journaled an event.
+     */
     public boolean deliver() {
         int before = decided();
         while (!underWay.isEmpty()) {
@@ -183,7 +208,9 @@ public final class MemoryAuthority {
         return decided() > before;
     }
 
-    /** Lets entities repeat what they wait for, until none decides anything more. */
+    /**
+     * Delivers messages and lets entities resend their unanswered commands until no entity journals a new event.
+     */
     public void settle() {
         deliver();
         do {
@@ -217,7 +244,9 @@ public final class MemoryAuthority {
         return new Hosted<>(cores.of(id));
     }
 
-    /** One entity and its journal. */
+    /**
+     * One running entity, with its state and its in-memory journal.
+     */
     private static final class Hosted<C extends EntityCommand, E, S> {
         private final Entity<C, E, S> entity;
         private final Class<C> commands;
@@ -250,7 +279,7 @@ public final class MemoryAuthority {
             return entity.query(state, query);
         }
 
-        @SuppressWarnings("unchecked") // it came from this very entity
+        @SuppressWarnings("unchecked") // The event was created by this entity.
         Optional<SignedRecord> published(Object event) {
             return entity.published((E) event);
         }
@@ -261,7 +290,9 @@ public final class MemoryAuthority {
             return decision;
         }
 
-        /** Gives the events that were durable before the crash. */
+        /**
+         * Simulates a crash during a command: persists a random prefix of its events, recovers the state from the journal, and returns the persisted events.
+         */
         List<E> crash(EntityCommand command, RandomGenerator random) {
             var events = entity.decide(state, commands.cast(command)).events();
             var durable = events.subList(0, random.nextInt(events.size() + 1));
@@ -273,7 +304,7 @@ public final class MemoryAuthority {
             return durable;
         }
 
-        @SuppressWarnings("unchecked") // it came from a journal of this very entity
+        @SuppressWarnings("unchecked") // The event comes from this entity's journal.
         void replay(Object event) {
             persist((E) event);
         }

@@ -11,9 +11,13 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 
-/** One thing that an intent changes in who is in the fabric. */
+/**
+ * A change that an intent makes to the Fabric entity's directory: a node is added or removed, or a Community or service is seen for the first time.
+ */
 sealed interface NodeSetChange {
-    /** About how much it takes in a message. */
+    /**
+     * Returns the approximate size of this change in a message, in bytes.
+     */
     int size();
 
     record Admission(String node, String uid) implements NodeSetChange {
@@ -30,7 +34,9 @@ sealed interface NodeSetChange {
         }
     }
 
-    /** A Community or a service is there for the first time. */
+    /**
+     * The first appearance of a Community or service in an intent.
+     */
     record Naming(EntityId entity) implements NodeSetChange {
         @Override
         public int size() {
@@ -38,7 +44,9 @@ sealed interface NodeSetChange {
         }
     }
 
-    /** All that the Cluster has yet to hear. */
+    /**
+     * Returns the changes that the Fabric entity needs to bring its directory in line with the intent.
+     */
     static List<NodeSetChange> between(NodeDirectory known, Intent intent) {
         var changes = new ArrayList<NodeSetChange>();
         known.members()

@@ -20,16 +20,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The journal of an authority that lost its own, made of the records that nodes hold: who has which
- * name, uid, address, pod CIDRs and keys, which keys are revoked, what is published, and an epoch
- * above all of it. It signs nothing. What nobody published is not in it: the reports of nodes, and
- * the pools and other wishes of an intent, which has to be read again.
+ * A replacement for a lost authority journal, rebuilt from the signed records that nodes store.
  *
- * @param history in an order in which it could have happened
- * @param nodes that are granted, by subject
- * @param named the Communities and services
- * @param narrow an edge that may keep all of these records for itself alone, so that there may be
- *     others; null when no edge would keep all of them
+ * <p>The journal contains each node's name, uid, fabric address, pod CIDRs and keys, the revoked keys, the published records, and an epoch that is higher than the epoch of any record. Rebuilding signs nothing. Unpublished data cannot be recovered: node reports are lost, and pod pools and other settings must be read from the intent again.
+ *
+ * @param history the rebuilt events, in a valid order
+ * @param nodes the names of the nodes whose grants were found
+ * @param named the Community and service entities
+ * @param narrow the name of an edge whose own subscriptions cover all of these records, which means that the records may be incomplete; null if there is no such edge
  */
 public record RebuiltJournal(
         List<Journaled> history,
@@ -42,12 +40,12 @@ public record RebuiltJournal(
     }
 
     /**
-     * Rebuilds what an authority knew.
+     * Rebuilds an authority's journal from records that were collected from nodes.
      *
-     * @param root the key under which grants are believed
-     * @param authority the key whose records are taken, also when it is lost
-     * @param held verified records of any writers, several of one slot among them
-     * @throws IllegalArgumentException when the settings of the fabric are not among them
+     * @param root the root key under which grants are trusted
+     * @param authority the public key of the authority whose records are recovered; the private key is not needed
+     * @param held verified records from any writers, possibly with several versions of one slot
+     * @throws IllegalArgumentException if the records do not include the fabric settings
      */
     public static RebuiltJournal of(
             String cluster, RecordKey root, RecordKey authority, Collection<SignedRecord> held) {
@@ -64,7 +62,7 @@ public record RebuiltJournal(
                 host.directory()
                         .orElseThrow(() ->
                                 new IllegalArgumentException(
-                                        "no settings of the fabric %s by the authority %s are among the records"
+                                        ("cannot rebuild the journal: the records do not" + " include the settings of fabric %s signed by" + " authority %s")
                                                 .formatted(cluster, authority)));
         return new RebuiltJournal(
                 host.history(),
@@ -85,11 +83,13 @@ public record RebuiltJournal(
         return null;
     }
 
-    /** Finding records makes no entity sign any: before an intent, none knows what is wanted. */
+    /**
+     * A signer that always fails. Entities do not sign while they recover records, because they have no desired state before the first intent.
+     */
     private record Mute(RecordKey key) implements Signer {
         @Override
         public Bytes sign(Bytes bytes) {
-            throw new IllegalStateException("nothing is wanted yet, so there is nothing to sign");
+            throw new IllegalStateException("unexpected attempt to sign a record while rebuilding the journal");
         }
     }
 }

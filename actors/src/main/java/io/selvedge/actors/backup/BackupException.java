@@ -5,7 +5,9 @@ package io.selvedge.actors.backup;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Why a backup cannot be used; the message says of which part, and what to do. */
+/**
+ * Thrown when a journal backup cannot be used. The message identifies the invalid part and the fix.
+ */
 public final class BackupException extends IOException {
     public BackupException(String message, @Nullable Throwable cause) {
         super(message, cause);

@@ -7,12 +7,12 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose journal a backup is of.
+ * The first line of a journal backup, which identifies the fabric and the authority that the backup belongs to.
  *
- * @param fabric the name of the fabric, which another may bear as well
- * @param root the offline root's public key, which no other fabric has
- * @param authority the public key of the records that the journal holds
- * @param key the private key to that, and what else is secret, if it was wanted in the backup
+ * @param fabric the name of the fabric, which is not necessarily unique
+ * @param root the public key of the offline root, which identifies the fabric uniquely
+ * @param authority the public key that verifies the records in the journal
+ * @param key the authority's encrypted private key and other secrets, or null if the backup does not include them
  */
 public record BackupHead(
         String fabric,

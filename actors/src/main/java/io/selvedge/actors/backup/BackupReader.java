@@ -20,11 +20,12 @@ import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what {@link BackupWriter} wrote, a row at a time. Rows count only once {@link #next} has
- * given null: until then the rest of the file may turn out to be damaged or missing.
+ * Reads a journal backup written by {@link BackupWriter}, one row at a time. Do not commit the rows until {@link #next} has returned null, because the checksum is verified only at the end of the file.
  */
 public final class BackupReader implements Rows {
-    /** More than any row has. */
+    /**
+     * The maximum length of a backup line in bytes, which is larger than any valid row.
+     */
     private static final int LINE_MAX = 128 << 20;
 
     private final String name;
@@ -34,13 +35,15 @@ public final class BackupReader implements Rows {
     private long line;
     private long rows;
 
-    /** A line, whole. */
+    /**
+     * One complete line of a backup, as raw bytes and as parsed JSON.
+     */
     private record Line(Bytes bytes, JsonNode says) {}
 
     /**
-     * Reads the head.
+     * Opens a backup and reads its header.
      *
-     * @param name what errors call the backup
+     * @param name the name of the backup in error messages
      */
     public BackupReader(String name, InputStream in) throws IOException {
         this.name = name;
@@ -49,13 +52,13 @@ public final class BackupReader implements Rows {
         var first = text == null ? MissingNode.getInstance() : text.says();
         if (text == null || !first.path(BackupWriter.FORMAT).isInt()) {
             throw new BackupException(
-                    name + " is no backup of an authority: name a file that export wrote");
+                    name + " is not an authority backup: specify a file that was created" + " by 'selvedge authority export'");
         }
         count(text);
         int version = first.path(BackupWriter.FORMAT).intValue();
         if (version != BackupWriter.VERSION) {
             throw new BackupException(
-                    "%s is a backup of format %d, and this version reads %d: use the version that wrote it"
+                    ("backup %s has format version %d, but this release reads only" + " version %d: use the release that created the backup")
                             .formatted(name, version, BackupWriter.VERSION));
         }
         this.head = understood(first, BackupReader::head);
@@ -65,7 +68,9 @@ public final class BackupReader implements Rows {
         return head;
     }
 
-    /** As {@link Rows}: null says that the backup is whole, too. */
+    /**
+     * Returns the next row, or null after the end of the backup has been reached and its checksum has been verified.
+     */
     @Override
     public @Nullable Row next() throws IOException {
         var text = line();
@@ -81,12 +86,12 @@ public final class BackupReader implements Rows {
         if (!says.path("sha256").asText().equals(HexFormat.of().formatHex(digest.digest()))
                 || says.path("rows").longValue() != rows) {
             throw new BackupException(
-                    "%s is damaged: it is not what its checksum in line %d stands for; take another copy of it"
+                    ("backup %s is corrupt: its content does not match the checksum" + " in line %d; use another copy of the backup")
                             .formatted(name, line));
         }
         if (in.read() >= 0) {
             throw new BackupException(
-                    "%s goes on after its last line, %d: take another copy of it"
+                    ("backup %s has unexpected data after its final line (line %d):" + " use another copy of the backup")
                             .formatted(name, line));
         }
         return null;
@@ -123,7 +128,9 @@ public final class BackupReader implements Rows {
                         : null);
     }
 
-    /** Null at the end; a line without its end was cut off. */
+    /**
+     * Reads the next line, or returns null at the end of the file. A line without a terminating newline is reported as a truncated backup.
+     */
     private @Nullable Line line() throws IOException {
         var bytes = new ByteArrayOutputStream(512);
         try {
@@ -135,7 +142,7 @@ public final class BackupReader implements Rows {
                     throw cutOff(null);
                 }
                 if (bytes.size() == LINE_MAX) {
-                    throw damaged(new IOException("it is longer than any row"));
+                    throw damaged(new IOException("the line exceeds the maximum length"));
                 }
                 bytes.write(next);
             }
@@ -155,7 +162,7 @@ public final class BackupReader implements Rows {
 
     private BackupException cutOff(@Nullable Exception cause) {
         return new BackupException(
-                "%s ends after line %d without its last line: it was cut off; take another copy of it"
+                ("backup %s is truncated after line %d, and its checksum line is" + " missing; use another copy of the backup")
                         .formatted(name, line),
                 cause);
     }
@@ -163,7 +170,7 @@ public final class BackupReader implements Rows {
     private BackupException damaged(Exception cause) {
         var why = String.valueOf(cause.getMessage()).lines().findFirst().orElse("");
         return new BackupException(
-                "%s is damaged at line %d (%s): take another copy of it"
+                "backup %s is corrupt at line %d (%s): use another copy of the backup"
                         .formatted(name, Math.max(line, 1), why),
                 cause);
     }

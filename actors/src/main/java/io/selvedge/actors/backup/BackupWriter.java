@@ -10,8 +10,7 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 
 /**
- * Writes a backup: a line with its {@link BackupHead}, a line for each row, and a last line with
- * their number and the SHA-256 of all bytes before it. Without {@link #finish} it is no backup.
+ * Writes a journal backup as JSON lines: a {@link BackupHead}, one line per row, and a final line with the row count and the SHA-256 checksum of all preceding bytes. The backup is invalid until {@link #finish} has been called.
  */
 public final class BackupWriter {
     static final String FORMAT = "selvedgeAuthorityBackup";
@@ -21,7 +20,9 @@ public final class BackupWriter {
     private final MessageDigest digest = Digests.sha256();
     private long rows;
 
-    /** The stream is not closed. */
+    /**
+     * Starts a backup by writing its header. This writer never closes the stream.
+     */
     public BackupWriter(OutputStream out, BackupHead head) throws IOException {
         this.out = out;
         var line = RowText.JSON.createObjectNode();
@@ -48,7 +49,9 @@ public final class BackupWriter {
         rows++;
     }
 
-    /** Says that this was all. */
+    /**
+     * Completes the backup by writing the row count and the checksum, and flushes the stream.
+     */
     public void finish() throws IOException {
         var last = RowText.JSON.createObjectNode();
         last.put("rows", rows);

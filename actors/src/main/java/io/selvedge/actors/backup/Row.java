@@ -8,25 +8,33 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What a journal says of one entity, as Akka Persistence wrote it. */
+/**
+ * An event or snapshot of one entity in a journal backup, exactly as Akka Persistence stored it.
+ */
 public sealed interface Row {
-    /** The persistence id. */
+    /**
+     * Returns the persistence id of the entity.
+     */
     String entity();
 
-    /** Counts an entity's events from one. */
+    /**
+     * Returns the sequence number within the entity's journal, starting at 1.
+     */
     long number();
 
-    /** What a serializer made of an object. */
+    /**
+     * A serialized object: the Akka serializer's id, the manifest and the payload.
+     */
     record Content(int serializer, String manifest, Bytes bytes) {}
 
     /**
-     * An event.
+     * A journaled event in a backup.
      *
-     * @param deleted whether it only keeps the number, since a snapshot stands for it
-     * @param writer tells apart the lives of an entity
-     * @param writtenAt in milliseconds since 1970
-     * @param adapter the manifest of an event adapter; Selvedge has none
-     * @param meta null in all that Selvedge writes itself
+     * @param deleted whether the row only preserves the sequence number, because a snapshot has replaced the event
+     * @param writer the id of the entity incarnation that wrote the event
+     * @param writtenAt the write time, in milliseconds since the epoch
+     * @param adapter the manifest of an Akka event adapter; Selvedge uses none
+     * @param meta the event's metadata; null in every row that Selvedge writes
      */
     record Event(
             String entity,
@@ -44,7 +52,9 @@ public sealed interface Row {
         }
     }
 
-    /** A state, after the event of its number. */
+    /**
+     * A snapshot of an entity's state after the event with the same sequence number.
+     */
     record Snapshot(
             String entity, long number, long writtenAt, Content content, @Nullable Content meta)
             implements Row {}

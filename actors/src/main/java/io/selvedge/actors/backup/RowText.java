@@ -17,8 +17,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A row as a line of JSON. What lies in the journal as JSON stands there as it is; all else, and
- * JSON that would not come back byte for byte, as base64.
+ * Converts a backup row to and from one line of JSON. A JSON payload is embedded as is. Any other payload, and JSON that would not round-trip byte for byte, is encoded as base64.
  */
 final class RowText {
     static final ObjectMapper JSON =
@@ -60,7 +59,9 @@ final class RowText {
         return line;
     }
 
-    /** An {@link IOException} or {@link IllegalArgumentException} says what is wrong. */
+    /**
+     * Parses one line of a backup. Throws an {@link IOException} or {@link IllegalArgumentException} if the line is invalid.
+     */
     static Row read(JsonNode line) throws IOException {
         boolean isEvent = line.has(EVENT);
         var entity = line.required(isEvent ? EVENT : SNAPSHOT).asText();

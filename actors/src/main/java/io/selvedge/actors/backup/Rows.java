@@ -5,9 +5,13 @@ package io.selvedge.actors.backup;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Rows that are read once, in the order in which they have to be written. */
+/**
+ * A single-use source of journal rows, in the order in which they must be written.
+ */
 @FunctionalInterface
 public interface Rows {
-    /** The next row; null when there was none after the last one. */
+    /**
+     * Returns the next row, or null if there are no more rows.
+     */
     @Nullable Row next() throws IOException;
 }

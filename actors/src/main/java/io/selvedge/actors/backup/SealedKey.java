@@ -14,15 +14,17 @@ import org.bouncycastle.crypto.params.AEADParameters;
 import org.bouncycastle.crypto.params.KeyParameter;
 
 /**
- * A secret under a passphrase: AES-256-GCM, under a key that scrypt (RFC 7914) makes, with r = 8
- * and p = 1. Says nothing of the secret but its length.
+ * A secret that is encrypted with a passphrase. The cipher is AES-256-GCM, and its key is derived with scrypt (RFC 7914, r = 8, p = 1). The ciphertext reveals only the length of the secret.
  *
- * @param cost scrypt's N; at {@link #COST}, trying one passphrase takes 128 MiB
+ * @param cost the scrypt parameter N; at the default {@link #COST}, each passphrase attempt needs 128 MiB of memory
+ * @param sealed the ciphertext, including the authentication tag
  */
 public record SealedKey(int cost, Bytes salt, Bytes nonce, Bytes sealed) {
     public static final int COST = 1 << 17;
 
-    /** A file that asks for more shall not take a machine's memory. */
+    /**
+     * The highest accepted scrypt cost, so that a crafted file cannot exhaust the host's memory.
+     */
     private static final int COST_MAX = 1 << 20;
 
     private static final int BLOCK = 8;
@@ -34,17 +36,17 @@ public record SealedKey(int cost, Bytes salt, Bytes nonce, Bytes sealed) {
     public SealedKey {
         if (cost < 2 || cost > COST_MAX || Integer.bitCount(cost) != 1) {
             throw new IllegalArgumentException(
-                    "scrypt's cost is a power of two up to %d, not %d".formatted(COST_MAX, cost));
+                    "the scrypt cost must be a power of two no greater than %d, but is %d".formatted(COST_MAX, cost));
         }
         if (nonce.size() != NONCE_SIZE) {
-            throw new IllegalArgumentException("AES-GCM takes a nonce of 12 bytes");
+            throw new IllegalArgumentException("the AES-GCM nonce must be 12 bytes long");
         }
     }
 
     /**
-     * Seals a secret.
+     * Encrypts a secret with a passphrase.
      *
-     * @param purpose bound to the seal: under another it does not open
+     * @param purpose additional authenticated data; decryption fails with a different purpose
      */
     public static SealedKey seal(
             Bytes secret, char[] passphrase, Bytes purpose, SecureRandom random) {
@@ -61,7 +63,9 @@ public record SealedKey(int cost, Bytes salt, Bytes nonce, Bytes sealed) {
         }
     }
 
-    /** The secret; empty when it is another passphrase or purpose, or the seal was changed. */
+    /**
+     * Decrypts the secret. Returns empty if the passphrase or the purpose is wrong, or if the ciphertext was modified.
+     */
     public Optional<Bytes> open(char[] passphrase, Bytes purpose) {
         try {
             return Optional.of(run(false, sealed, passphrase, purpose));

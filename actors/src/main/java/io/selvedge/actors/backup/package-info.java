@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * A backup of the authority's journal as a file: JSON lines that people can read, in the order in
- * which all happened, whole by their checksum. Knows no database: {@link
- * io.selvedge.actors.persistence.JournalRows} reads and writes those.
+ * The file format of authority journal backups: human-readable JSON lines in journal order, protected by a checksum. This package does not access a database; {@link io.selvedge.actors.persistence.JournalRows} exports and imports the rows.
  */
 @NullMarked
 package io.selvedge.actors.backup;

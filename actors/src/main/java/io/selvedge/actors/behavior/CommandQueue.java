@@ -14,8 +14,7 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands an event-sourced actor its messages one by one: those that wait do so here, and not in the
- * actor's own stash, in which Akka 2.8.5 was seen to end with the whole actor system.
+ * Queues the messages of an event-sourced actor and delivers them one at a time. This avoids the actor's internal stash, which was observed to terminate the whole actor system in Akka 2.8.5.
  */
 final class CommandQueue extends BehaviorInterceptor<EntityMessage, EntityMessage> {
     private final Queue<EntityMessage> waiting = new ArrayDeque<>();
@@ -27,7 +26,9 @@ final class CommandQueue extends BehaviorInterceptor<EntityMessage, EntityMessag
         this.self = self;
     }
 
-    /** Takes the message whose turn is next, if that is an order, to be handled with this one. */
+    /**
+     * Removes and returns the next queued message if it is a command, so that it can be batched with the current command. Otherwise returns null.
+     */
     @Nullable Order nextOrder() {
         if (waiting.peek() instanceof Order next) {
             waiting.remove();
@@ -36,7 +37,9 @@ final class CommandQueue extends BehaviorInterceptor<EntityMessage, EntityMessag
         return null;
     }
 
-    /** To be called when all that a message led to is durable. */
+    /**
+     * Releases the next queued message. Call this method after all events of the current message are persisted.
+     */
     void done() {
         isBusy = false;
         if (!waiting.isEmpty()) {

@@ -9,16 +9,19 @@ import io.selvedge.actors.entity.Query;
 import io.selvedge.actors.entity.QueryResult;
 import java.util.concurrent.CompletionStage;
 
-/** The way to the entities of one fabric, wherever they live. Thread-safe; calls do not block. */
+/**
+ * Sends commands and queries to the entities of one fabric, regardless of where they run. Implementations are thread-safe and do not block.
+ */
 public interface Entities {
     /**
-     * Says something to an entity.
+     * Sends a command to an entity.
      *
-     * @return completed once what it led to there is durable; when it fails, nobody knows, and
-     *     saying it again is safe
+     * @return a stage that completes when the entity has persisted the resulting events; if the stage fails, the outcome is unknown and the command can safely be sent again
      */
     CompletionStage<Outcome> send(CommandEnvelope envelope);
 
-    /** Asks an entity what decides nothing. */
+    /**
+     * Sends a read-only query to an entity.
+     */
     <R extends QueryResult> CompletionStage<R> ask(EntityId entity, Query<R> query);
 }

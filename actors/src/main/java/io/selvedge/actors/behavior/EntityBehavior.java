@@ -40,29 +40,32 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The actor around a pure entity: persists what it decides, then publishes, tells others and
- * answers. What is open is told again after a recovery, and every ten seconds. Ends when the
- * journal fails; whoever hosts it brings it back.
+ * The event-sourced Akka actor that runs one entity. For each command, the actor persists the resulting events, and then publishes records, sends commands to other entities and replies.
+ *
+ * <p>Unanswered commands are resent after recovery and every 10 seconds. The actor stops if the journal fails, and its parent starts it again.
  */
 public final class EntityBehavior<C extends EntityCommand, E, S>
         extends EventSourcedBehavior<EntityMessage, E, S> {
     private static final Duration REPEAT = Duration.ofSeconds(10);
 
-    /** The Cluster's state grows with the fabric, so it is written more rarely. */
+    /**
+     * The number of events between snapshots of the Fabric entity. Its state grows with the fabric, so it is snapshotted less often than other entities.
+     */
     private static final int CLUSTER_SNAPSHOT_EVERY = 1_000;
 
     private static final int SNAPSHOT_EVERY = 100;
     private static final int SNAPSHOTS = 2;
 
-    /** No further order joins so many orders, or events: fewer than lie between two snapshots. */
+    /**
+     * The number of commands or events at which a batch stops accepting further commands. It is lower than the number of events between two snapshots.
+     */
     private static final int TOGETHER = 64;
 
     /**
-     * What an entity's actor works with.
+     * The callbacks through which an entity's actor publishes records and sends commands.
      *
-     * @param audience told what is published, all that stands after a recovery and then what is
-     *     new; called in the actor's thread, and must not wait
-     * @param post takes what others must hear; null when whoever asks passes that on
+     * @param audience receives all current records after recovery, and then each new record; called on the actor's thread and must not block
+     * @param post sends commands to other entities; if null, the commands are returned in the reply for the caller to forward
      */
     public record Surroundings(
             Consumer<List<SignedRecord>> audience, @Nullable Consumer<CommandEnvelope> post) {}
@@ -148,8 +151,7 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
     }
 
     /**
-     * With the orders that wait behind it, each decided on what those before it lead to: all wait
-     * for the disk once, and none is answered before.
+     * Handles a command in one batch with the commands queued after it. Each command sees the state that the previous commands produce. All events are persisted in one write, and no reply is sent before that write completes.
      */
     private Effect<E, S> order(S state, Order first) {
         var events = new ArrayList<E>();
@@ -180,7 +182,9 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
         return then(Effect().none(), _ -> look.replyTo().tell(sight));
     }
 
-    /** Every message ends here. */
+    /**
+     * Runs an action after the effect completes, and then releases the next queued message. Every message handler must finish with this method.
+     */
     private Effect<E, S> then(EffectBuilder<E, S> effect, Consumer<S> act) {
         return effect.thenRun((S after) -> {
             act.accept(after);
@@ -239,13 +243,15 @@ public final class EntityBehavior<C extends EntityCommand, E, S>
         }
     }
 
-    /** As many as a message has room for. */
+    /**
+     * Truncates a list of problems to fit in one message, and appends the number of omitted problems.
+     */
     static List<String> shortened(List<String> problems) {
         var first =
                 MessageChunks.first(problems.iterator(), MessageChunks::size, MessageChunks.SIZE);
         int more = problems.size() - first.size();
         if (more > 0) {
-            first.add("%d more problems: mend those above to see them".formatted(more));
+            first.add("%d more problems are not shown: fix the problems above to see them".formatted(more));
         }
         return first;
     }

@@ -15,33 +15,42 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the actor of an entity hears. */
+/**
+ * The message protocol of an entity's actor. The names of the messages that cloud nodes exchange are serializer manifests and must not change.
+ */
 public sealed interface EntityMessage {
-    /** A command; who gives a {@code replyTo} hears once all that it led to is durable. */
+    /**
+     * A command for an entity. If {@code replyTo} is set, the entity replies after all resulting events are persisted.
+     */
     record Order(EntityCommand command, @Nullable ActorRef<Outcome> replyTo)
             implements EntityMessage, HmacMessage {}
 
-    /** What an older version sends so has no query, and is refused. */
+    /**
+     * A read-only query for an entity. Older releases send this message without a query, and such a message is rejected.
+     */
     record Look(Query<?> query, ActorRef<Sight> replyTo) implements EntityMessage, HmacMessage {
         public Look {
             Objects.requireNonNull(query, "query");
         }
     }
 
-    /** The next of those that wait, see {@link CommandQueue}. */
+    /**
+     * An internal signal to process the next message in the {@link CommandQueue}.
+     */
     record Next() implements EntityMessage {}
 
-    /** Something is open still. */
+    /**
+     * A timer signal to resend the entity's unanswered commands.
+     */
     record Repeat() implements EntityMessage {}
 
     /**
-     * What a command led to.
+     * An entity's reply to a command.
      *
-     * @param decided how many events, now durable
-     * @param problems sentences that name what is wrong and what to do
-     * @param outgoing what others must hear of it from whoever asked; from an entity that tells
-     *     them by itself only a claim that is open, as whoever wanted it is to hear of a refusal
-     * @param receipt for the node that reported; null when none did
+     * @param decided the number of events that the command persisted
+     * @param problems messages that each describe an error and its fix
+     * @param outgoing the commands that the caller must forward to other entities; an entity that sends its own commands returns only a pending allocation claim, so that the caller learns if the claim is rejected
+     * @param receipt the receipt for the reporting node, or null if the command did not come from a node
      */
     record Outcome(
             int decided,
@@ -54,7 +63,9 @@ public sealed interface EntityMessage {
             outgoing = List.copyOf(outgoing);
         }
 
-        /** With that of what it led to. */
+        /**
+         * Combines this outcome with the outcome of a command that it triggered.
+         */
         Outcome and(Outcome next) {
             return new Outcome(
                     decided + next.decided,
@@ -64,7 +75,9 @@ public sealed interface EntityMessage {
         }
     }
 
-    /** What an entity answers. */
+    /**
+     * An entity's reply to a query.
+     */
     record Sight(QueryResult result) implements HmacMessage {
         public Sight {
             Objects.requireNonNull(result, "result");

@@ -37,11 +37,12 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * Says what is wanted to the entities of a fabric, until none decides anything more. Everything may
- * be said again at any time, also by two at once. Methods wait for answers. Owned by one thread.
+ * Sends the desired state of a fabric to its entities until no entity persists a new event. All commands are idempotent, so they may be repeated at any time, even by two reconcilers concurrently. Methods block until the entities reply. Not thread-safe.
  */
 public final class IntentReconciler {
-    /** Entities that are asked side by side. */
+    /**
+     * The maximum number of commands that are sent to entities concurrently.
+     */
     private static final int WINDOW = 64;
 
     private static final int PASSES_MAX = 10;
@@ -60,11 +61,11 @@ public final class IntentReconciler {
     }
 
     /**
-     * What is wanted.
+     * The desired state of the fabric: the intent, with the registered and revoked keys of its nodes.
      *
-     * @param keys that nodes are registered with, by name
-     * @param revoked the nodes that are not wanted because their keys were revoked
-     * @param localRoutes what this host reaches already; only read when the fabric is created
+     * @param keys the registered keys of each node, by node name
+     * @param revoked the names of the nodes that are removed because their keys were revoked
+     * @param localRoutes the prefixes that this host already has routes to; used only when the fabric is created
      */
     public record Wish(
             Intent intent,
@@ -77,13 +78,17 @@ public final class IntentReconciler {
             localRoutes = Collections.unmodifiableSortedSet(new TreeSet<>(localRoutes));
         }
 
-        /** While nobody's keys were revoked. */
+        /**
+         * Creates a desired state in which no node's keys are revoked.
+         */
         public Wish(Intent intent, SortedMap<String, NodeKeys> keys, SortedSet<Cidr> localRoutes) {
             this(intent, keys, new TreeSet<>(), localRoutes);
         }
     }
 
-    /** Nobody answered, or with a failure; all may be said again. */
+    /**
+     * Thrown when an entity does not reply or replies with a failure. The operation can safely be retried.
+     */
     public static final class Unanswered extends Exception {
         Unanswered(Throwable cause) {
             super(String.valueOf(cause.getMessage()), cause);
@@ -91,8 +96,7 @@ public final class IntentReconciler {
     }
 
     /**
-     * Has the entities take back what the fabric holds of theirs and their journal does not know.
-     * To be done before anything is wanted, or they could publish versions anew.
+     * Lets the entities recover any of their records that exist in the fabric but are missing from the journal. Call this method before applying an intent; otherwise the entities could reuse record versions.
      */
     public void find(Collection<SignedRecord> held) throws Unanswered, InterruptedException {
         int decided = 1;
@@ -105,14 +109,15 @@ public final class IntentReconciler {
     }
 
     /**
-     * Has all be said again next time. To be done some time after nobody answered: what was said
-     * then may be heard late, and undo what was said since.
+     * Makes the next reconciliation resend all commands. Call this method some time after a timeout, because a delayed command may still arrive and undo a later command.
      */
     public void repeat() {
         confirmed.forget();
     }
 
-    /** Has it carried out, as far as possible; gives sentences on what is wrong. */
+    /**
+     * Applies the desired state as far as possible, and returns a message for each remaining problem.
+     */
     public SortedSet<String> fulfil(Wish wish) throws Unanswered, InterruptedException {
         var router = new IntentRouter(wish.intent(), wish.keys(), wish.revoked(), memory);
         var problems = new TreeSet<String>();
@@ -127,7 +132,9 @@ public final class IntentReconciler {
         return problems;
     }
 
-    /** All records that stand. */
+    /**
+     * Returns the current published records of all entities.
+     */
     public List<SignedRecord> published() throws Unanswered, InterruptedException {
         var asked = new TreeSet<>(List.of(cluster));
         var directory = directory();
@@ -164,7 +171,7 @@ public final class IntentReconciler {
         int changes = 0;
         for (var change : intended.outgoing()) {
             if (say(List.of(change), problems, _ -> {}) == 0) {
-                // It was refused, or heard before: the directory will tell.
+                // The change was rejected or already applied. The next directory read shows which.
                 break;
             }
             changes++;
@@ -178,7 +185,9 @@ public final class IntentReconciler {
         return say(routes.outgoing(), problems, confirmed::confirm);
     }
 
-    /** Read anew only when the first page tells of a change. */
+    /**
+     * Returns the node directory. The cached directory is reused unless the first page shows a change.
+     */
     private NodeDirectory directory() throws Unanswered, InterruptedException {
         var read = page(NodeDirectory.Behind.NOBODY);
         if (known.agreesWith(read)) {
@@ -197,7 +206,9 @@ public final class IntentReconciler {
         return answer(entities.ask(cluster, behind));
     }
 
-    /** Revocations are the word of the node that had the key. */
+    /**
+     * Looks up the owners of the given records. A revocation belongs to the entity of the node that had the revoked key.
+     */
     private SlotOwners writers(Collection<SignedRecord> held)
             throws Unanswered, InterruptedException {
         var revoked = held.stream().flatMap(record -> SlotOwners.revoked(record.slot()).stream());
@@ -218,9 +229,9 @@ public final class IntentReconciler {
     }
 
     /**
-     * Says all of it, and gives how much was decided.
+     * Sends all commands and returns the number of events that they persisted.
      *
-     * @param settled takes what led to no problem
+     * @param settled receives each command that caused no problem
      */
     private int say(
             List<CommandEnvelope> outgoing,
@@ -242,7 +253,9 @@ public final class IntentReconciler {
         return decided;
     }
 
-    /** With what is wrong with a claim that it leads to. */
+    /**
+     * Sends a command and forwards the allocation claim that it triggers, if any, so that the outcome includes a rejection of the claim.
+     */
     private CompletionStage<Outcome> send(CommandEnvelope envelope) {
         return entities.send(envelope)
                 .thenCompose(own ->

@@ -39,21 +39,23 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * The entities of a fabric in one process that has the journal for itself, without a cluster: where
- * nodes are enrolled, before any of them runs. What is said to one entity is through when all that
- * it led to at others is.
+ * Runs the entities of a fabric in a single process that has exclusive use of the journal, without an Akka cluster. Enrollment uses this class before any node is running. A command completes only after all commands that it triggers in other entities have completed.
  */
 public final class LocalEntities implements Entities, AutoCloseable {
-    /** Nothing gets lost on the way: this is for a machine that has no time. */
+    /**
+     * The timeout for an entity's reply. Local messages are never lost, so the timeout only has to allow for an overloaded host.
+     */
     private static final Duration ASK = Duration.ofMinutes(1);
 
     private sealed interface Message {}
 
-    /** For an entity that may not run yet. */
+    /**
+     * Forwards a message to an entity, starting the entity's actor if necessary.
+     */
     private record Pass(EntityId to, EntityMessage message) implements Message {}
 
     /**
-     * An entity ends when the journal does not take what it decided; the next message starts it.
+     * Signals that an entity's actor has stopped because a journal write failed. The next message starts the actor again.
      */
     private record Stopped(EntityId entity) implements Message {}
 
@@ -96,7 +98,9 @@ public final class LocalEntities implements Entities, AutoCloseable {
                 .thenApply(sight -> query.result().cast(sight.result()));
     }
 
-    /** Waits until all actors have ended. */
+    /**
+     * Terminates the actor system and waits until all actors have stopped.
+     */
     @Override
     public void close() {
         system.terminate();

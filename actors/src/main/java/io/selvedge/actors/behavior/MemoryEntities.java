@@ -16,8 +16,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * The entities of a fabric in memory, that answer at once. Its journal fails when told to. Owned by
- * one thread.
+ * An in-memory implementation of the fabric's entities that replies synchronously and can simulate journal failures. Not thread-safe.
  */
 public final class MemoryEntities implements Entities {
     private static final Faults FAILING = new Faults(1, 0, 0);
@@ -36,7 +35,9 @@ public final class MemoryEntities implements Entities {
         this.delivery = delivery;
     }
 
-    /** Cuts off so many of the commands to come, behind some of their events. */
+    /**
+     * Makes the given number of subsequent commands fail after persisting only some of their events.
+     */
     public void failNext(int times) {
         failures = times;
     }
@@ -50,7 +51,7 @@ public final class MemoryEntities implements Entities {
             authority.suffer(FAILING);
             authority.deliver();
             authority.suffer(Faults.NONE);
-            return CompletableFuture.failedFuture(new IOException("told to fail"));
+            return CompletableFuture.failedFuture(new IOException("simulated journal failure"));
         }
         delivery.accept(authority);
         var problems = List.copyOf(authority.problems());

@@ -39,22 +39,24 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The entities of a fabric, spread over its cloud nodes, as one of these reaches them. Give {@link
- * #sharding} to the cluster plane as its tenant.
+ * Gives a cloud node access to the fabric's entities, which Akka Cluster Sharding distributes across all cloud nodes. Register {@link #sharding} as a component of the Akka cluster.
  */
 public final class ShardedEntities implements Entities {
     /**
-     * What was said to an owner that died is lost: it is said again, so often, to the next one. Was
-     * it but the answer that got lost, the next one decided nothing.
+     * The timeout for one attempt to reach an entity. A message to a failed cloud node is lost, so it is retried and reaches the entity's next owner. If only the reply was lost, the retry persists no events.
      */
     private static final Duration ASK = Duration.ofMillis(2_500);
 
     private static final int ASKS = 4;
 
-    /** After which an ask has no timer any more. */
+    /**
+     * The extra time after which a request fails even if Akka's own timeout never fires, as happens when the actor system terminates.
+     */
     private static final Duration GRACE = Duration.ofMillis(500);
 
-    /** A Community of a hundred has 4,950 tunnels, and most are quiet. */
+    /**
+     * The idle time after which a Tunnel entity is passivated. A Community of 100 nodes has 4,950 tunnels, and most of them are idle.
+     */
     private static final Duration TUNNEL_IDLE = Duration.ofMinutes(2);
 
     private final Map<EntityKind, ShardedKind<EntityMessage>> kinds =
@@ -62,7 +64,9 @@ public final class ShardedEntities implements Entities {
     private final Sharding sharding;
 
     /**
-     * @param audience told on this node what its entities publish, see {@link Surroundings}
+     * Creates the sharded entity types of a fabric.
+     *
+     * @param audience receives the records that the entities on this cloud node publish; see {@link Surroundings}
      */
     public ShardedEntities(
             Journal journal, EntityCores cores, Consumer<List<SignedRecord>> audience) {
@@ -98,18 +102,20 @@ public final class ShardedEntities implements Entities {
 
     private <T> CompletionStage<T> entity(
             EntityId id, Function<EntityRef<EntityMessage>, CompletionStage<T>> ask) {
-        var kind = Objects.requireNonNull(kinds.get(id.kind()), "all kinds are there");
+        var kind = Objects.requireNonNull(kinds.get(id.kind()), "no sharded type is registered for this entity kind");
         return asked(
                 () ->
                         sharding.entity(kind, id.id())
                                 .map(ask)
                                 .orElseThrow(() ->
                                         new IllegalStateException(
-                                                "the cluster plane has not started")),
+                                                "the Akka cluster has not started on this node")),
                 ASKS);
     }
 
-    /** An actor system that ends throws at who asks, and takes the timers of who asked with it. */
+    /**
+     * Sends a request and retries it after a timeout. A terminating actor system throws on new requests and cancels the timers of pending requests, so this method converts exceptions to failed stages and adds its own timeout.
+     */
     private static <T> CompletionStage<T> asked(Supplier<CompletionStage<T>> ask, int times) {
         var answer =
                 CompletableFuture.completedFuture(ask)

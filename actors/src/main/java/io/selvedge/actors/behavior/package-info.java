@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The shell around the pure entities: their actors, the ways to them, and what feeds them. {@link
- * io.selvedge.actors.behavior.EntityBehavior} hosts one, {@link
- * io.selvedge.actors.behavior.ShardedEntities} all of a fabric on cloud nodes, {@link
- * io.selvedge.actors.behavior.LocalEntities} in one process that is alone; {@link
- * io.selvedge.actors.behavior.IntentReconciler} says what is wanted to either.
+ * The Akka actors that run the authority's entities, and the clients that send them commands. {@link io.selvedge.actors.behavior.EntityBehavior} runs one entity. {@link io.selvedge.actors.behavior.ShardedEntities} distributes all entities across the cloud nodes, and {@link io.selvedge.actors.behavior.LocalEntities} runs them in a single process. {@link io.selvedge.actors.behavior.IntentReconciler} sends the desired state to the entities in either setup.
  */
 @NullMarked
 package io.selvedge.actors.behavior;

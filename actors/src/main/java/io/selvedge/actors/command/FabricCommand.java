@@ -21,7 +21,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What a Cluster is asked. */
+/**
+ * A command for the Fabric entity, which manages the fabric's settings, membership and address allocation.
+ */
 public sealed interface FabricCommand extends EntityCommand {
     @Override
     default EntityKind kind() {
@@ -29,19 +31,16 @@ public sealed interface FabricCommand extends EntityCommand {
     }
 
     /**
-     * What changes in the fabric with an intent, or with a portion of it.
+     * Applies the changes of an intent, or one chunk of them, to the Fabric entity.
      *
-     * @param digest tells intents apart
-     * @param basis the revision that counted when this was compared with the directory: what was
-     *     compared before others changed something comes too late
-     * @param whole whether the intent counts as soon as this is taken in; if not, more follows
-     * @param admitted nodes that are wanted and were not: uids by name, empty where the manifest
-     *     has none
-     * @param dismissed names of nodes that are wanted no more
-     * @param named Communities and services that were never seen before
-     * @param taken the {@link io.selvedge.actors.fabric.FabricPrefixes} that the authority's host
-     *     reaches already; only read when the fabric is created
-     * @param chance 32 random bytes, for what is made up: prefix, uids, keys
+     * @param digest the digest that identifies the intent
+     * @param basis the revision against which the changes were computed; the command is rejected if the revision has changed since then
+     * @param whole whether this command completes the intent; if false, more commands follow
+     * @param admitted the uid of each added node, by node name; the uid is empty if the manifest has none
+     * @param dismissed the names of the removed nodes
+     * @param named the Communities and services that appear for the first time
+     * @param taken the {@link io.selvedge.actors.fabric.FabricPrefixes} that the authority's host already has routes to; used only when the fabric is created
+     * @param chance 32 random bytes, from which the fabric CIDR and node uids are generated
      */
     record Intend(
             String digest,
@@ -61,7 +60,9 @@ public sealed interface FabricCommand extends EntityCommand {
             taken = Collections.unmodifiableSortedSet(new TreeSet<>(taken));
         }
 
-        /** Without its chance, of which keys are made. */
+        /**
+         * Describes the command without its random bytes, which must not appear in logs.
+         */
         @Override
         public String toString() {
             return "Intend[%s, %s, %s, %s, %s]"
@@ -70,14 +71,16 @@ public sealed interface FabricCommand extends EntityCommand {
     }
 
     /**
-     * A node asks for what is to be its own; it hears what it is given, each time it asks.
+     * Requests a node's unique fabric address, pod CIDRs and keys. The Fabric entity answers every request, including a repeated request.
      *
-     * @param mandate under which the node was wanted so; of two claims the later one counts
+     * @param mandate the intent version that declared the node; a claim with a later version supersedes an earlier claim
      */
     record Allocate(String uid, IntentVersion mandate, AllocationClaim claim)
             implements FabricCommand {}
 
-    /** The fabric holds records of this entity. */
+    /**
+     * Delivers the Fabric entity's own records that were found in the fabric, so that it can recover any that its journal lost.
+     */
     record Found(List<SignedRecord> records) implements FabricCommand {
         public Found {
             records = List.copyOf(records);
@@ -85,10 +88,10 @@ public sealed interface FabricCommand extends EntityCommand {
     }
 
     /**
-     * The fabric holds records of an entity that its journal lost.
+     * Reports that the fabric has records that are missing from an entity's journal, so that the Fabric entity starts a higher epoch.
      *
-     * @param version the highest of them
-     * @param lost what a node had, if that was found
+     * @param version the highest version of the recovered records
+     * @param lost the node's recovered allocation, or null if none was found
      */
     record FallBehind(EntityId entity, Version version, @Nullable LostAllocation lost)
             implements FabricCommand {}

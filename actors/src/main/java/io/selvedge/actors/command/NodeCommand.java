@@ -16,42 +16,58 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a Node is asked. */
+/**
+ * A command for the Node entity, which manages one node's grant and journals its reports.
+ */
 public sealed interface NodeCommand extends EntityCommand {
     @Override
     default EntityKind kind() {
         return EntityKind.NODE;
     }
 
-    /** The node is wanted so. */
+    /**
+     * Sets the desired state of the node.
+     */
     record Declare(IntentVersion mandate, NodeSpec spec) implements NodeCommand {}
 
     /**
-     * The node is wanted no more.
+     * Removes the node from the fabric.
      *
-     * @param why null from versions that did not say it
+     * @param why the reason for the removal, or null if an older release sent the command
      */
     record Remove(IntentVersion mandate, @Nullable RemovalReason why) implements NodeCommand {}
 
-    /** The Cluster's answer to a claim. */
+    /**
+     * The Fabric entity's acceptance of a node's allocation claim, with the allocated addresses.
+     */
     record Grant(AllocationClaim claim, Allocation allocation) implements NodeCommand {}
 
-    /** The Cluster's refusal of a claim: what was given before stays. */
+    /**
+     * The Fabric entity's rejection of a node's allocation claim. The node's previous allocation remains valid.
+     */
     record Refuse(AllocationClaim claim, String problem) implements NodeCommand {}
 
-    /** The fabric holds records of this entity. */
+    /**
+     * Delivers the Node entity's own records that were found in the fabric, so that it can recover any that its journal lost.
+     */
     record Found(List<SignedRecord> records) implements NodeCommand {
         public Found {
             records = List.copyOf(records);
         }
     }
 
-    /** The node asks for an epoch in which to number its reports. */
+    /**
+     * A node's request for a new epoch in which to number its reports.
+     */
     record Open(Hello hello, Instant receivedAt) implements NodeCommand {}
 
-    /** The node reports, in any order and more than once. */
+    /**
+     * Delivers a batch of a node's reports. Batches may arrive out of order and more than once.
+     */
     record Take(Batch batch, Instant receivedAt) implements NodeCommand {}
 
-    /** The Tunnel to a peer has journaled what this node reported of it, up to a report. */
+    /**
+     * Acknowledges that the Tunnel entity for a peer has journaled this node's reports up to the given report.
+     */
     record Told(Subject peer, ReportId upTo) implements NodeCommand {}
 }

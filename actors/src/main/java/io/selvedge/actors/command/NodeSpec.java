@@ -13,12 +13,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node is to be.
+ * The desired state of one node, as sent to its Node entity.
  *
- * @param admitted the revision of the intent with which the node came, or came back
- * @param keys that it is registered with; without any it keeps those it had
- * @param communities of which it may be a member
- * @param backbone its peers for control alone
+ * @param admitted the intent revision that added the node, or added it again after a removal
+ * @param keys the node's registered keys; if null, the node retains its previous keys
+ * @param communities the names of the Communities that the node may be a member of
+ * @param backbone the peers to which the node has tunnels for control traffic only
  */
 public record NodeSpec(
         NodeIntent node,

@@ -2,10 +2,16 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.command;
 
-/** Why a node is wanted no more. */
+/**
+ * The reason why a node was removed from the fabric.
+ */
 public enum RemovalReason {
-    /** Somebody revoked its keys: a machine may yet join in its place. */
+    /**
+     * The node's keys were revoked. A host can still join again under the node's name.
+     */
     REVOKED,
-    /** No manifest has it. */
+    /**
+     * No manifest declares the node any longer.
+     */
     UNDECLARED
 }

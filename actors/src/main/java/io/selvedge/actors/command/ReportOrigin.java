@@ -10,12 +10,12 @@ import io.selvedge.model.Subject;
 import java.time.Instant;
 
 /**
- * Who says so, why, and when.
+ * The metadata of a tunnel report: the reporting node, the cause and the timestamps.
  *
- * @param way how packets go since
- * @param at by the node's clock
- * @param hlc by the fabric's hybrid logical clock
- * @param receivedAt by the clock of the cloud node that took the report
+ * @param way the path that packets take after the reported change
+ * @param at the time on the reporting node's clock
+ * @param hlc the time on the fabric's hybrid logical clock
+ * @param receivedAt the time on the clock of the cloud node that received the report
  */
 public record ReportOrigin(
         Subject reporter,

@@ -7,7 +7,9 @@ import io.selvedge.actors.entity.EntityKind;
 import io.selvedge.model.Subject;
 import java.util.List;
 
-/** What a Tunnel is asked. */
+/**
+ * A command for the Tunnel entity, which journals the history of the tunnel between two nodes.
+ */
 public sealed interface TunnelCommand extends EntityCommand {
     @Override
     default EntityKind kind() {
@@ -15,16 +17,15 @@ public sealed interface TunnelCommand extends EntityCommand {
     }
 
     /**
-     * One of its ends reports, oldest first; it is told once that is journaled, each time it says
-     * so.
+     * Delivers one node's reports about a tunnel, oldest first. The Tunnel entity acknowledges every delivery after the reports are journaled.
      *
-     * @param peer the other end
+     * @param peer the node at the other end of the tunnel
      */
     record Hear(Subject peer, List<TunnelReport> said) implements TunnelCommand {
         public Hear {
             said = List.copyOf(said);
             if (said.isEmpty()) {
-                throw new IllegalArgumentException("who has nothing to say says nothing");
+                throw new IllegalArgumentException("a tunnel command must contain at least one report");
             }
         }
     }

@@ -4,14 +4,18 @@ package io.selvedge.actors.command;
 
 import io.selvedge.model.Subject;
 
-/** A tunnel by its two ends, in their order. */
+/**
+ * Identifies a tunnel by the subjects of its two nodes, in ascending order.
+ */
 public record TunnelId(Subject low, Subject high) {
-    /** Between the ends, in no end. */
+    /**
+     * The separator between the two subjects in a tunnel id. A subject must not contain this character.
+     */
     public static final char BETWEEN = '|';
 
     public TunnelId {
         if (low.compareTo(high) >= 0) {
-            throw new IllegalArgumentException("ends out of order: " + low + ", " + high);
+            throw new IllegalArgumentException("the subjects of a tunnel id must be in ascending order: " + low + ", " + high);
         }
     }
 

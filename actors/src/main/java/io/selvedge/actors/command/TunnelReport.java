@@ -4,5 +4,9 @@ package io.selvedge.actors.command;
 
 import io.selvedge.model.Report.Stage;
 
-/** What an end says became of its tunnel. */
+/**
+ * A node's report that one of its tunnels changed state.
+ *
+ * @param account the reporting node, the cause and the timestamps
+ */
 public record TunnelReport(Stage stage, ReportOrigin account) {}

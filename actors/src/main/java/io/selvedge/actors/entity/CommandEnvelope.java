@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
-/** A command for an entity. It may get lost, arrive again, or be overtaken. */
+/**
+ * A command together with the id of its target entity. The command may be lost, duplicated or reordered in transit.
+ */
 public record CommandEnvelope(EntityId to, EntityCommand command) {
     public CommandEnvelope(String id, EntityCommand command) {
         this(new EntityId(command.kind(), id), command);

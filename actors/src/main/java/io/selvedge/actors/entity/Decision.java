@@ -5,11 +5,11 @@ package io.selvedge.actors.entity;
 import java.util.List;
 
 /**
- * What an entity decided.
+ * The result of an entity's handling of a command: events to persist, commands to send and problems to report.
  *
- * @param events in the order to persist them
- * @param outgoing what others hear once all events are durable
- * @param problems sentences that name what is wrong and what to do
+ * @param events the events, in the order in which they must be persisted
+ * @param outgoing the commands to send to other entities after all events are persisted
+ * @param problems messages that each describe an error and its fix
  */
 public record Decision<E>(List<E> events, List<CommandEnvelope> outgoing, List<String> problems) {
     public Decision {

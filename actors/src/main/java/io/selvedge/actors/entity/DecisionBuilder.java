@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/** A decision under way: collects events, and the state that they lead to. */
+/**
+ * Collects the events, outgoing commands and problems of an entity's decision, and tracks the state that results from the events.
+ */
 public final class DecisionBuilder<E, S> {
     private final BiFunction<S, E, S> evolve;
     private final List<E> events = new ArrayList<>();
@@ -23,6 +25,9 @@ public final class DecisionBuilder<E, S> {
         return state;
     }
 
+/**
+     * Adds an event to the decision and applies it to the tracked state.
+     */
     public void happen(E event) {
         events.add(event);
         state = evolve.apply(state, event);

@@ -9,46 +9,60 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pure core of a sharded, event-sourced entity. Its host persists what {@link #decide} gives,
- * one event after the other, evolves the state by it, and only then tells what is to be told.
+ * The side-effect-free logic of a sharded, event-sourced entity. The actor that runs the entity persists the events from {@link #decide} in order, applies them to the state, and only then sends the outgoing commands.
  *
- * <p>A crash may keep any prefix of the events and lose all messages: a command that is repeated
- * decides what is missing, and nothing once all stands; {@link #outstanding} is told again after a
- * recovery, and every so often while there is any.
+ * <p>After a crash, any prefix of the events may be persisted and all outgoing messages may be lost. A repeated command must therefore produce only the missing events, and none once all are persisted. The commands from {@link #outstanding} are resent after recovery and then periodically.
  */
 public interface Entity<C extends EntityCommand, E, S> {
-    /** Before the first event. */
+    /**
+     * Returns the entity's state before its first event.
+     */
     S empty();
 
+/**
+     * Handles a command and returns the resulting events, outgoing commands and problems.
+     */
     Decision<E> decide(S state, C command);
 
-    /** The state after an event; one that can not follow is a corrupt journal, and thrown. */
+    /**
+     * Returns the state after applying an event. Throws an exception if the event is invalid in the given state, which indicates a corrupt journal.
+     */
     S evolve(S state, E event);
 
-    /** What others must hear, as long as their answer has not arrived. */
+    /**
+     * Returns the commands to other entities that have not been answered yet and must be resent.
+     */
     default List<CommandEnvelope> outstanding(S state) {
         return List.of();
     }
 
-    /** What a node that reports is answered once all stands that its message led to. */
+    /**
+     * Returns the receipt to send to a reporting node after the events of its command are persisted, or null if the command has no receipt.
+     */
     default @Nullable Receipt receipt(S state, C command) {
         return null;
     }
 
-    /** The records that an entity has published, and that stand. */
+    /**
+     * Returns the latest version of each record that the entity has published.
+     */
     default List<SignedRecord> standing(S state) {
         return List.of();
     }
 
-    /** What others may know of the state. */
+    /**
+     * Answers a read-only query from the entity's state.
+     */
     default QueryResult query(S state, Query<?> query) {
         if (query instanceof PublishedRecords.From from) {
             return from.of(standing(state));
         }
-        throw new IllegalArgumentException("no entity of this kind answers " + query);
+        throw new IllegalArgumentException("this kind of entity does not support the query " + query);
     }
 
-    /** What is published by an event. */
+    /**
+     * Returns the record that an event publishes, if any.
+     */
     default Optional<SignedRecord> published(E event) {
         return Optional.empty();
     }

@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
-/** A command of an entity; each kind of entity has a sealed family of them. */
+/**
+ * A command for one of the authority's entities. Each entity kind defines its commands in a sealed subinterface.
+ */
 public interface EntityCommand {
     EntityKind kind();
 }

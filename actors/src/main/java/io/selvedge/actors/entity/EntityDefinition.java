@@ -2,6 +2,8 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
-/** A pure entity, and the class of what it is asked. */
+/**
+ * The logic of an entity, together with the class of the commands that it accepts.
+ */
 public record EntityDefinition<C extends EntityCommand, E, S>(
         Entity<C, E, S> entity, Class<C> commands) {}

@@ -2,9 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
-/** The kinds of entities; each is a type of shards. */
+/**
+ * The kinds of entities in the authority. Each kind is a separate entity type in Akka Cluster Sharding.
+ */
 public enum EntityKind {
-    /** The Fabric entity, under the name that journals and the audit API have for it. */
+    /**
+     * The Fabric entity. Journals and the audit API identify it by this name.
+     */
     CLUSTER,
     NODE,
     TUNNEL,

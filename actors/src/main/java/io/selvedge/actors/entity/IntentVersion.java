@@ -3,10 +3,10 @@
 package io.selvedge.actors.entity;
 
 /**
- * In whose name something is wanted.
+ * The version of the intent that a command is based on. Entities ignore a command whose version is older than a version that they have already accepted.
  *
- * @param epoch of the authority: what is published has versions of it
- * @param revision of the intent; a command of an earlier one than was heard before comes too late
+ * @param epoch the authority's epoch, which is also the epoch of the resulting records
+ * @param revision the revision number of the intent
  */
 public record IntentVersion(long epoch, long revision) {
     public static final IntentVersion NONE = new IntentVersion(0, 0);

@@ -9,19 +9,24 @@ import java.util.List;
 import java.util.function.ToIntFunction;
 
 /**
- * What grows with the fabric, cut for messages between cloud nodes: what does not fit a frame of
- * Artery is dropped there, and whoever waits for it waits in vain.
+ * Splits collections that grow with the fabric into chunks that fit in a message between cloud nodes. Akka's Artery transport drops a message that exceeds its frame size, and the sender then never receives a reply.
  */
 public final class MessageChunks {
-    /** About so many bytes are in one: less than half a frame, as nobody counts exactly. */
+    /**
+     * The approximate maximum size of a chunk in bytes. It is less than half an Artery frame, because sizes are only estimated.
+     */
     public static final int SIZE = 24 * 1024;
 
-    /** Of the names of fields, and whatever is beside the texts. */
+    /**
+     * The estimated overhead per item for field names and other framing, in bytes.
+     */
     private static final int FIELDS = 48;
 
     private MessageChunks() {}
 
-    /** About what texts take that are sent together. */
+    /**
+     * Estimates the size in bytes of one message item that consists of the given strings.
+     */
     public static int size(String... texts) {
         int size = FIELDS;
         for (var text : texts) {
@@ -30,7 +35,9 @@ public final class MessageChunks {
         return size;
     }
 
-    /** All of them, in their order; no portion is empty. */
+    /**
+     * Splits the items into non-empty chunks, preserving their order. An item that exceeds the maximum size gets a chunk of its own.
+     */
     public static <T> List<List<T>> of(Iterable<T> all, ToIntFunction<? super T> size, int max) {
         var portions = new ArrayList<List<T>>();
         int room = 0;
@@ -46,7 +53,9 @@ public final class MessageChunks {
         return portions;
     }
 
-    /** The first portion; empty when there is nothing. */
+    /**
+     * Returns the first chunk of the items, or an empty list if there are no items.
+     */
     public static <T> List<T> first(Iterator<T> all, ToIntFunction<? super T> size, int max) {
         var first = new ArrayList<T>();
         int room = max;

@@ -6,16 +6,18 @@ import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 
 /**
- * Records that an entity has published and that stand, or a part of them.
+ * One page of the current records that an entity has published.
  *
- * @param size of all of them
+ * @param size the total number of records on all pages
  */
 public record PublishedRecords(List<SignedRecord> records, int size) implements QueryResult {
     public PublishedRecords {
         records = List.copyOf(records);
     }
 
-    /** Asks for them, from a number on: the first is 0. */
+    /**
+     * A query for the page of an entity's published records that starts at the given zero-based index.
+     */
     public record From(int first) implements Query<PublishedRecords> {
         @Override
         public Class<PublishedRecords> result() {

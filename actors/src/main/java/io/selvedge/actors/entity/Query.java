@@ -3,8 +3,7 @@
 package io.selvedge.actors.entity;
 
 /**
- * What an entity is asked that decides nothing. Its answer fits a message whatever the size of the
- * fabric: who wants more asks for the next part.
+ * A read-only request to an entity. Each result fits in one message regardless of the size of the fabric, so larger results are read page by page.
  */
 public interface Query<R extends QueryResult> {
     Class<R> result();

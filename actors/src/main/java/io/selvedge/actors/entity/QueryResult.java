@@ -2,5 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.entity;
 
-/** What an entity answers to a {@link Query}. */
+/**
+ * An entity's reply to a {@link Query}.
+ */
 public interface QueryResult {}

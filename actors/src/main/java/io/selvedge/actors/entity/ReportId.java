@@ -5,19 +5,21 @@ package io.selvedge.actors.entity;
 import java.util.Comparator;
 
 /**
- * The number of a report among all that its node ever made: given once, and growing.
+ * Identifies a report among all reports of one node. Ids increase and are never reused.
  *
- * @param number the first, of a report that takes several
+ * @param number the report's sequence number within the epoch, or the first number if the report covers a range
  */
 public record ReportId(long epoch, long number) implements Comparable<ReportId> {
     private static final Comparator<ReportId> ORDER =
             Comparator.comparingLong(ReportId::epoch).thenComparingLong(ReportId::number);
 
-    /** What {@link #toString} gave. */
+    /**
+     * Parses the {@code epoch.number} format that {@link #toString} produces.
+     */
     public static ReportId parse(String text) {
         int dot = text.indexOf('.');
         if (dot < 0) {
-            throw new IllegalArgumentException("'" + text + "' is not epoch.number");
+            throw new IllegalArgumentException("invalid report id '" + text + "': expected the format epoch.number");
         }
         return new ReportId(
                 Long.parseLong(text.substring(0, dot)), Long.parseLong(text.substring(dot + 1)));

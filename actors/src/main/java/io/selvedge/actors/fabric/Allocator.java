@@ -29,11 +29,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the Cluster answers a claim: with the whole of it, or with a reason and nothing. It hears the
- * same claim again, after a crash or for a lost answer, and gives the same.
+ * Handles a node's claim for a fabric address, pod CIDRs and keys on behalf of the Fabric entity. A claim is either granted completely or rejected with a reason. A claim that is repeated after a crash or a lost reply gets the same allocation.
  */
 final class Allocator {
-    /** The host number of the first fabric address; those below are left to people. */
+    /**
+     * The host number of the first fabric address that is allocated to a node. Lower addresses are reserved for manual use.
+     */
     private static final long FIRST_ADDRESS = 10;
 
     private final Founded state;
@@ -62,7 +63,7 @@ final class Allocator {
             address = holdings.nextAddress(FIRST_ADDRESS);
             if (address == null) {
                 problem =
-                        "node %s gets no address: %s is used up; start a new fabric for more nodes"
+                        ("node %s cannot get a fabric address because %s is" + " exhausted; create a new fabric to add more nodes")
                                 .formatted(claim.name(), holdings.fabricCidr());
             } else {
                 events.add(new AddressGiven(uid, address));
@@ -79,8 +80,7 @@ final class Allocator {
     }
 
     /**
-     * Also by a new epoch: who claimed before a backup was restored is wanted anew, and claims
-     * anew, once the fabric has told what was given since.
+     * Returns whether a later claim or a later epoch supersedes this claim. After a backup is restored, each node is declared again and sends a new claim, once the allocations made since the backup have been recovered from the fabric.
      */
     private boolean isOvertaken() {
         return mandate.epoch() < state.published().epoch()
@@ -91,7 +91,7 @@ final class Allocator {
         var pods = claim.podCidrs().isEmpty() ? fromPools() : claimed();
         if (pods == null) {
             String problem =
-                    "node %s gets no pod CIDR: the pools are used up; add one to the Fabric"
+                    ("node %s cannot get a pod CIDR because all pod pools are" + " exhausted; add a pool to spec.podPools of the Fabric")
                             .formatted(claim.name());
             return answer(List.of(), new NodeCommand.Refuse(claim, problem));
         }
@@ -107,17 +107,17 @@ final class Allocator {
     private @Nullable String takenByOthers() {
         var keys = claim.keys();
         if (keys != null && isKeyOfAnother(keys)) {
-            return "node %s is registered with a key of another node; register keys of its own"
+            return ("node %s is registered with a key that belongs to a different host;" + " register unique keys for it")
                     .formatted(claim.name());
         }
         for (var cidr : Allocations.widest(claim.podCidrs())) {
             for (var sharer : holdings.sharers(cidr).entrySet()) {
                 if (!sharer.getValue().uid().equals(uid)) {
-                    return "pod CIDR %s of node %s overlaps %s of node %s; give it one of its own"
+                    return ("pod CIDR %s of node %s overlaps %s of node %s; choose a pod" + " CIDR that is not in use")
                             .formatted(cidr, claim.name(), sharer.getKey(), nameOf(sharer));
                 }
                 if (sharer.getValue().forEver() && !sharer.getKey().contains(cidr)) {
-                    return "pod CIDR %s of node %s is wider than %s, which it was given; write that one, or another"
+                    return ("pod CIDR %s of node %s is wider than its allocated pod CIDR" + " %s; specify the allocated CIDR or a CIDR that does not" + " overlap it")
                             .formatted(cidr, claim.name(), sharer.getKey());
                 }
             }
@@ -139,7 +139,9 @@ final class Allocator {
                 .orElse(holder);
     }
 
-    /** Those of the manifest; what was given from a pool stays given. */
+    /**
+     * Allocates the pod CIDRs in the node's manifest. Pod CIDRs that the node got from a pool remain allocated to it.
+     */
     private SortedSet<Cidr> claimed() {
         var own = holdings.podsOf(uid, true);
         var wanted = new TreeSet<>(Allocations.widest(claim.podCidrs()));
@@ -150,7 +152,9 @@ final class Allocator {
         return claim.podCidrs();
     }
 
-    /** One of each family that has a pool; null when a family has nothing left. */
+    /**
+     * Allocates one pod CIDR for each IP family that has a pod pool. Returns null if the pools of a family are exhausted.
+     */
     private @Nullable SortedSet<Cidr> fromPools() {
         if (!holdings.podsOf(uid, false).isEmpty()) {
             events.add(new PodsClaimed(uid, mandate, new TreeSet<>()));

@@ -47,8 +47,7 @@ import java.util.TreeMap;
 import org.pcollections.PSortedMap;
 
 /**
- * The Cluster: who is in the fabric, and what only one node may have. It alone gives, and a shard
- * has one of it, so nothing is given twice however many ask at once.
+ * The event-sourced entity that manages the fabric's membership and allocates addresses, pod CIDRs and keys to nodes. It is the only allocator and runs as a single sharded instance, so concurrent claims never receive the same resource.
  */
 public final class FabricEntity implements Entity<FabricCommand, FabricEvent, FabricState> {
     private final Signer signer;
@@ -69,7 +68,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
             case Allocate allocate ->
                     state instanceof Founded founded
                             ? new Allocator(founded, allocate).decide()
-                            : Decision.refused("%s has no fabric yet".formatted(allocate.uid()));
+                            : Decision.refused(("cannot allocate addresses for uid %s: the fabric has" + " not been created yet").formatted(allocate.uid()));
             case Found found -> found(state, found);
             case FallBehind behind -> fallBehind(state, behind);
         };
@@ -84,7 +83,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
                             new Allocations(prefix),
                             PublicationState.EMPTY.inEpoch(epoch));
             case Unborn _ ->
-                    throw new IllegalArgumentException("before the fabric was created: " + event);
+                    throw new IllegalArgumentException("corrupt journal: event precedes the creation of the fabric: " + event);
             case Founded founded -> evolve(founded, event);
         };
     }
@@ -121,7 +120,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     private static Founded evolve(Founded state, FabricEvent event) {
         var holdings = state.holdings();
         return switch (event) {
-            case Created _ -> throw new IllegalArgumentException("created twice: " + event);
+            case Created _ -> throw new IllegalArgumentException("corrupt journal: the fabric is created twice: " + event);
             case Intended(var revision, var digest, var fabric) ->
                     state.intended(revision, digest, fabric);
             case IntendedInPart(var revision) -> state.intended(revision, "", state.intent());
@@ -146,13 +145,15 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
     private static Founded dismissed(Founded state, String name) {
         var member = state.members().get(name);
         if (member == null) {
-            throw new IllegalArgumentException("dismissed but never admitted: " + name);
+            throw new IllegalArgumentException("corrupt journal: removal of a node that was never added: " + name);
         }
         return state.with(name, new Member(member.uid(), false, member.revision()))
                 .with(state.holdings().withoutClaims(member.uid()));
     }
 
-    /** A lost authority begins again from its own settings; a restored one takes what it lacks. */
+    /**
+     * Recovers the Fabric entity's records that were found in the fabric. If the journal was lost, the fabric is recreated from its published settings. If the journal was restored from a backup, only the missing records are added.
+     */
     private Decision<FabricEvent> found(FabricState state, Found found) {
         var step = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         for (var record : found.records()) {
@@ -193,7 +194,7 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         var step = new DecisionBuilder<FabricEvent, FabricState>(state, this::evolve);
         if (!(state instanceof Founded founded)) {
             return Decision.refused(
-                    "records of %s were found before those of the fabric"
+                    ("cannot recover the records of %s yet: the fabric's own records" + " have not been recovered")
                             .formatted(behind.entity()));
         }
         var entity = behind.entity();
@@ -211,7 +212,9 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         return FabricPublisher.standingSettings(signer, step).decision();
     }
 
-    /** What the fabric says of a node is believed where it contradicts nothing that is known. */
+    /**
+     * Restores a node's membership, addresses and keys from its recovered grant, except for any part that conflicts with the current state.
+     */
     private static void takeBack(
             DecisionBuilder<FabricEvent, FabricState> step, Founded founded, LostAllocation lost) {
         var holdings = founded.holdings();
@@ -247,7 +250,9 @@ public final class FabricEntity implements Entity<FabricCommand, FabricEvent, Fa
         return members.values().stream().anyMatch(member -> member.uid().equals(uid));
     }
 
-    /** To an authority that lost its pools, anything may be of one. */
+    /**
+     * Returns whether a pod CIDR is within a pod pool. If the pools are unknown because the journal was lost, every CIDR is assumed to be from a pool.
+     */
     private static boolean isOfPool(Founded founded, Cidr pods) {
         var intent = founded.intent();
         return intent == null

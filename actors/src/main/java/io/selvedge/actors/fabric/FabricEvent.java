@@ -16,7 +16,9 @@ import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** What a Cluster decided, once and for ever. Cases and fields are only ever added. */
+/**
+ * A journaled event of the Fabric entity. Class and field names are stored in the journal, so subtypes and fields may be added but never renamed or removed.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "created", value = FabricEvent.Created.class),
@@ -35,31 +37,49 @@ import java.util.TreeSet;
     @JsonSubTypes.Type(name = "published", value = FabricEvent.Published.class)
 })
 public sealed interface FabricEvent {
-    /** The fabric began. Its prefix was chosen. */
+    /**
+     * The fabric was created, and the CIDR for its fabric addresses was chosen.
+     */
     record Created(String cluster, long epoch, Cidr fabricCidr) implements FabricEvent {}
 
-    /** An intent is the one that counts. */
+    /**
+     * A complete intent was accepted and is now the current intent.
+     */
     record Intended(long revision, String digest, FabricIntent fabric) implements FabricEvent {}
 
-    /** Who is wanted changes, and goes on changing: no intent counts until the next one does. */
+    /**
+     * One chunk of a large membership change was accepted. The fabric has no current intent until the final chunk is accepted.
+     */
     record IntendedInPart(long revision) implements FabricEvent {}
 
-    /** A node is wanted. Its name keeps the uid, also when the node vanishes and comes back. */
+    /**
+     * A node was added to the fabric. The node's name remains bound to this uid, even if the node is removed and added again.
+     */
     record NodeAdmitted(String name, String uid, long revision) implements FabricEvent {}
 
-    /** A node is wanted no more: pod CIDRs of its manifest are free, what it was given is not. */
+    /**
+     * A node was removed from the fabric. The pod CIDRs from its manifest are released, but its fabric address and its pod CIDRs from pools remain reserved.
+     */
     record NodeDismissed(String name) implements FabricEvent {}
 
-    /** A Community or a service was seen for the first time. */
+    /**
+     * A Community or service was seen for the first time and added to the directory.
+     */
     record Named(EntityId entity) implements FabricEvent {}
 
-    /** A node got the fabric address that nobody else gets, ever. */
+    /**
+     * A fabric address was allocated to a node. The address is never reassigned to another node.
+     */
     record AddressGiven(String uid, IpAddress address) implements FabricEvent {}
 
-    /** A node got, from a pool, the pod CIDR that nobody else gets, ever. */
+    /**
+     * A pod CIDR was allocated to a node from a pod pool. The CIDR is never reassigned to another node.
+     */
     record PodsGiven(String uid, Cidr podCidr) implements FabricEvent {}
 
-    /** A node has the pod CIDRs of its manifest, instead of those that it had so before. */
+    /**
+     * A node claimed the pod CIDRs in its manifest, which replace the pod CIDRs that it claimed before.
+     */
     record PodsClaimed(String uid, IntentVersion mandate, SortedSet<Cidr> podCidrs)
             implements FabricEvent {
         public PodsClaimed {
@@ -67,17 +87,28 @@ public sealed interface FabricEvent {
         }
     }
 
-    /** Keys are a node's, for ever. */
+    /**
+     * Public keys were permanently assigned to a node.
+     */
     record KeysClaimed(String uid, NodeKeys keys) implements FabricEvent {}
 
-    /** A revoked key, of a node that nobody knows any more, is for nobody. */
+    /**
+     * A revoked key whose node is unknown was blocked, so that no node can register it again.
+     */
     record KeySpent(RecordKey key) implements FabricEvent {}
 
-    /** Whatever is published from now on is above all that was published before. */
+    /**
+     * The authority started a new epoch. Records published from now on have higher versions than all earlier records.
+     */
     record EpochBegun(long epoch) implements FabricEvent {}
 
-    /** The fabric gave a record back that a restored journal had lost. */
+    /**
+     * A record that was missing from a restored journal was recovered from the fabric.
+     */
     record Recovered(SignedRecord record) implements FabricEvent {}
 
+/**
+     * The Fabric entity signed and published a record.
+     */
     record Published(SignedRecord record) implements FabricEvent {}
 }

@@ -8,7 +8,9 @@ import java.util.Collection;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Where a fabric's own addresses may be: each /16 of 100.64.0.0/10 (RFC 6598). */
+/**
+ * The candidate ranges for a fabric's addresses: every /16 prefix of 100.64.0.0/10 (RFC 6598).
+ */
 public final class FabricPrefixes {
     private static final int LENGTH = 16;
     private static final int FIRST_SECOND_BYTE = 64;
@@ -16,7 +18,9 @@ public final class FabricPrefixes {
 
     private FabricPrefixes() {}
 
-    /** Those that some route shares an address with; a default route counts for none. */
+    /**
+     * Returns the candidate prefixes that overlap any of the given routes. Default routes are ignored.
+     */
     public static SortedSet<Cidr> taken(Collection<Cidr> routes) {
         var taken = all();
         taken.removeIf(prefix ->

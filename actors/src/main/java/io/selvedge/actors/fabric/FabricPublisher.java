@@ -22,13 +22,17 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The Cluster's edition: the settings of the fabric, and the roster of its scope. */
+/**
+ * Publishes the records of the Fabric entity: the fabric settings and the roster (list of live records) of the fabric scope.
+ */
 final class FabricPublisher {
     static final int MTU = 1400;
 
     private FabricPublisher() {}
 
-    /** Publishes anew what stands; the first settings come with the first whole intent. */
+    /**
+     * Republishes the fabric settings if they have been published before. The first settings are published only with the first complete intent.
+     */
     static DecisionBuilder<FabricEvent, FabricState> standingSettings(
             Signer signer, DecisionBuilder<FabricEvent, FabricState> step) {
         return step.state() instanceof Founded founded && standing(founded) != null
@@ -36,7 +40,9 @@ final class FabricPublisher {
                 : step;
     }
 
-    /** Publishes what is due. */
+    /**
+     * Publishes the fabric settings and the roster if they have changed or belong to an earlier epoch.
+     */
     static DecisionBuilder<FabricEvent, FabricState> settings(
             Signer signer, DecisionBuilder<FabricEvent, FabricState> step) {
         if (!(step.state() instanceof Founded state) || state.intent() == null) {
@@ -51,7 +57,9 @@ final class FabricPublisher {
         return step;
     }
 
-    /** Those that stand, while only a part of the next intent's nodes is there. */
+    /**
+     * Returns the fabric settings to publish. While an intent is only partly applied, the previously published settings are returned.
+     */
     private static FabricSettings settings(Founded state, FabricIntent intent) {
         var known = standing(state);
         if (known != null && state.digest().isEmpty()) {

@@ -13,23 +13,28 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
-/** What a Cluster knows. Immutable; a change costs little whatever the size. */
+/**
+ * The immutable state of the Fabric entity. It uses persistent collections, so updates are cheap even for a large fabric. Class and field names are stored in snapshots.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "state")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "unborn", value = FabricState.Unborn.class),
     @JsonSubTypes.Type(name = "founded", value = FabricState.Founded.class)
 })
 public sealed interface FabricState {
-    /** Before the first intent. */
+    /**
+     * The state of the Fabric entity before the first intent has created the fabric.
+     */
     record Unborn() implements FabricState {}
 
     /**
-     * Since the fabric was created.
+     * The state of the Fabric entity after the fabric has been created.
      *
-     * @param digest of the intent that counts; empty while one is taken in
-     * @param intent the settings that count; null until the first ones are journaled
-     * @param members by name, also those that are wanted no more
-     * @param named Communities and services that were ever seen, by {@code kind name}
+     * @param digest the digest of the current intent; empty while an intent is only partly applied
+     * @param intent the current fabric settings, or null until the first settings are journaled
+     * @param members all nodes by name, including removed nodes
+     * @param named all Communities and services that were ever declared, keyed by {@code kind name}
+     * @param holdings the addresses, pod CIDRs and keys that are allocated to nodes
      */
     record Founded(
             String cluster,
@@ -80,10 +85,10 @@ public sealed interface FabricState {
     }
 
     /**
-     * Whom a name stands for.
+     * The directory entry for a node name.
      *
-     * @param wanted whether the intent that counts has the node
-     * @param revision with which it came, or came back
+     * @param wanted whether the current intent declares the node
+     * @param revision the intent revision that added the node, or added it again after a removal
      */
     record Member(String uid, boolean wanted, long revision) {}
 }

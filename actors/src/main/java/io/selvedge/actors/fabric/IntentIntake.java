@@ -28,7 +28,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** How the Cluster takes an intent in: the fabric first, then who is in it. */
+/**
+ * Applies an intent to the Fabric entity: creates the fabric if necessary, validates the settings, and then adds and removes nodes.
+ */
 final class IntentIntake {
     private static final long FIRST_EPOCH = 1;
     private static final int UID_SIZE = 32;
@@ -67,7 +69,7 @@ final class IntentIntake {
         if (wanted != null) {
             if (overlapsAny(wanted, foreign())) {
                 step.warn(
-                        "spec.fabricCIDR %s overlaps a cluster CIDR, service CIDR or pod pool; give the fabric's own addresses another range"
+                        ("spec.fabricCIDR %s overlaps a cluster CIDR, service CIDR" + " or pod pool; choose a different range for spec.fabricCIDR")
                                 .formatted(wanted));
                 return false;
             }
@@ -82,8 +84,7 @@ final class IntentIntake {
                         .toList();
         if (free.isEmpty()) {
             step.warn(
-                    "every /16 of 100.64.0.0/10 overlaps a cluster CIDR, a service CIDR, a pod pool"
-                            + " or a local route; free one of them for the fabric's own addresses");
+                    "cannot choose a fabric CIDR because every /16 of 100.64.0.0/10" + " overlaps a cluster CIDR, service CIDR, pod pool or local" + " route; free one of these prefixes or set spec.fabricCIDR");
             return false;
         }
         int choice = Math.floorMod(intend.chance().longAt(0), free.size());
@@ -94,21 +95,21 @@ final class IntentIntake {
     private @Nullable String obstacle(Founded state) {
         String wanted = intend.fabric().cluster();
         if (!wanted.equals(state.cluster())) {
-            return "the Fabric is named %s, but this authority publishes for %s; name it so again, or start a new authority with a new state folder"
+            return ("the Fabric is named %s, but this authority manages fabric %s; restore" + " the original name, or start a new authority with a new state" + " directory")
                     .formatted(wanted, state.cluster());
         }
         if (!intend.digest().equals(state.digest()) && intend.basis() != state.revision()) {
-            return "the intent was read when revision %d counted, and now %d does; read it again"
+            return ("the intent is based on revision %d, but the current revision is %d;" + " read the intent again")
                     .formatted(intend.basis(), state.revision());
         }
         var prefix = state.holdings().fabricCidr();
         var asked = intend.fabric().fabricCidr();
         if (asked != null && !asked.equals(prefix)) {
-            return "spec.fabricCIDR is %s, but this fabric's addresses have been of %s since it began; write that, or start a new authority with a new state folder"
+            return ("spec.fabricCIDR is %s, but the fabric was created with %s, which" + " cannot be changed; restore the original value, or start a new" + " authority with a new state directory")
                     .formatted(asked, prefix);
         }
         if (overlapsAny(prefix, foreign())) {
-            return "a cluster CIDR, service CIDR or pod pool overlaps %s, where the fabric's own addresses are; give it another range"
+            return ("a cluster CIDR, service CIDR or pod pool overlaps the fabric CIDR %s;" + " choose a range that does not overlap it")
                     .formatted(prefix);
         }
         return null;
@@ -158,7 +159,7 @@ final class IntentIntake {
                     var known = before.members().get(name);
                     if (known == null && taken.contains(wanted)) {
                         step.warn(
-                                "node %s has the uid %s, which another name had before; give it a uid of its own"
+                                ("node %s has uid %s, which was already used under a" + " different name; assign a unique uid")
                                         .formatted(name, wanted));
                     } else if (known == null) {
                         String uid = wanted.isEmpty() ? newUid(name, taken) : wanted;
@@ -180,7 +181,9 @@ final class IntentIntake {
         return uid;
     }
 
-    /** 32 bytes that nobody can foretell who does not know the chance. */
+    /**
+     * Derives 32 bytes for the given purpose from the command's random bytes. The result is unpredictable without those bytes.
+     */
     private Bytes made(String purpose) {
         return Sha256.of(
                 Bytes.of((intend.chance().hex() + purpose).getBytes(StandardCharsets.UTF_8)));

@@ -13,13 +13,17 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The uids of the nodes that were granted a key, ever; keys of nobody are not there. */
+/**
+ * Maps record keys to the uids of the nodes that they were ever granted to. Keys without a known node are omitted.
+ */
 public record KeyHolders(SortedMap<RecordKey, String> uids) implements QueryResult {
     public KeyHolders {
         uids = Collections.unmodifiableSortedMap(new TreeMap<>(uids));
     }
 
-    /** Asks who holds these. */
+    /**
+     * A query for the nodes that own the given record keys.
+     */
     public record Of(SortedSet<RecordKey> keys) implements Query<KeyHolders> {
         public Of {
             keys = Collections.unmodifiableSortedSet(new TreeSet<>(keys));

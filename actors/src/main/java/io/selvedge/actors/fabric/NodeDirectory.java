@@ -16,15 +16,15 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * What a Cluster tells those who command other entities in its name: who is who, and under which
- * mandate, at one moment; a later one supersedes it. It is read page by page, and a page is a
- * directory that is not whole.
+ * A snapshot of the Fabric entity's directory: the uid of each node, the known Communities and services, and the current intent version. Senders need the directory to address the other entities.
  *
- * @param mandate {@link IntentVersion#NONE} before the fabric was created
- * @param digest of the intent that the mandate is for; empty while that is taken in
- * @param size of members and named in all
- * @param members by name, also those that are wanted no more
- * @param named Communities and services that were ever seen, by {@code kind name}
+ * <p>The directory is read page by page. Each page is an incomplete instance of this record.
+ *
+ * @param mandate the current intent version, or {@link IntentVersion#NONE} if the fabric has not been created
+ * @param digest the digest of the current intent; empty while an intent is only partly applied
+ * @param size the total number of nodes, Communities and services on all pages
+ * @param members all nodes by name, including removed nodes
+ * @param named all Communities and services that were ever declared, keyed by {@code kind name}
  */
 public record NodeDirectory(
         String cluster,
@@ -34,11 +34,15 @@ public record NodeDirectory(
         PSortedMap<String, Member> members,
         PSortedMap<String, EntityId> named)
         implements QueryResult {
-    /** Before there is a fabric. */
+    /**
+     * The empty directory of a fabric that has not been created.
+     */
     public static final NodeDirectory UNBORN =
             new NodeDirectory("", IntentVersion.NONE, "", 0, TreePMap.empty(), TreePMap.empty());
 
-    /** Asks for the page behind a node's name and a key of {@link NodeDirectory#named}. */
+    /**
+     * A query for the directory page that starts after the given node name and the given key of {@link NodeDirectory#named}.
+     */
     public record Behind(String node, String entity) implements Query<NodeDirectory> {
         public static final Behind NOBODY = new Behind("", "");
 
@@ -82,7 +86,9 @@ public record NodeDirectory(
         return members.size() + named.size() == size;
     }
 
-    /** Whether nothing has changed since, for all that can be told from a page. */
+    /**
+     * Returns whether two pages or directories have the same cluster, version, digest and size, which indicates that the directory has not changed.
+     */
     public boolean agreesWith(NodeDirectory other) {
         return mandate.equals(other.mandate)
                 && digest.equals(other.digest)
@@ -90,13 +96,17 @@ public record NodeDirectory(
                 && cluster.equals(other.cluster);
     }
 
-    /** The query for the next page. */
+    /**
+     * Returns the query for the next page of the directory.
+     */
     public Behind next() {
         return new Behind(
                 members.isEmpty() ? "" : members.lastKey(), named.isEmpty() ? "" : named.lastKey());
     }
 
-    /** With the page that {@link #next} asked for. */
+    /**
+     * Returns this directory merged with the page that was requested with {@link #next}.
+     */
     public NodeDirectory with(NodeDirectory page) {
         return new NodeDirectory(
                 cluster,

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The entity Cluster, one for a fabric: its settings, who is in it, and what must be given to one
- * node only: names, uids, fabric addresses, pod CIDRs and keys. {@link
- * io.selvedge.actors.fabric.FabricEntity} is the way in. Knows no Akka, clock, I/O or randomness.
+ * The Fabric entity, of which each fabric has one. It manages the fabric's settings and membership, and everything that must be unique to one node: names, uids, fabric addresses, pod CIDRs and keys. Start with {@link io.selvedge.actors.fabric.FabricEntity}. This package does not use Akka, clocks, I/O or randomness.
  */
 @NullMarked
 package io.selvedge.actors.fabric;

@@ -20,7 +20,9 @@ import io.selvedge.replication.record.ProofOfPossession;
 import io.selvedge.replication.record.RecordVerifier;
 import io.selvedge.replication.record.Signer;
 
-/** A Node's edition: its grant, the roster of its scope, and revocations of its keys. */
+/**
+ * Publishes the records of a Node entity: the node's grant, the roster (list of live records) of its scope, and the revocations of its keys.
+ */
 final class GrantPublisher {
     private final Subject node;
     private final Signer signer;
@@ -56,21 +58,21 @@ final class GrantPublisher {
         var registered = NodeClaims.keys(wanted);
         if (registered == null) {
             step.warn(
-                    "node %s has no registered keys yet; 'selvedge invite %s' lets its machine join"
+                    ("node %s has no registered keys yet; run 'selvedge invite %s'" + " to let its host join")
                             .formatted(name, name));
             return;
         }
         if (NodeClaims.isRevoked(wanted, registered)) {
             step.warn(
-                    "node %s has a record key that was revoked; register new keys for it"
+                    ("node %s is registered with a revoked record key; register new" + " keys for it")
                             .formatted(name));
             keep(wanted, edition);
             return;
         }
         if (wanted.spec().node().ofCalico()) {
-            // Its plan would put a bridge on addresses that running pods have.
+            // The node's plan would create a bridge on addresses that running Calico pods use.
             step.warn(
-                    "node %s is granted nothing new, as its pods are Calico's; give the Fabric spec.cloudCNI: calico"
+                    ("node %s cannot get a new grant because Calico manages its" + " pods; set spec.cloudCNI: calico in the Fabric")
                             .formatted(name));
             keep(wanted, edition);
             return;
@@ -86,7 +88,9 @@ final class GrantPublisher {
         }
     }
 
-    /** Lets the grant stand that there is, unless it is dead or its own key was revoked. */
+    /**
+     * Retains the node's existing grant, unless the grant has been deleted or its record key has been revoked.
+     */
     private void keep(Wanted wanted, Publication edition) {
         var published = wanted.past().published();
         var record = published.record(RecordType.NODE_GRANT, node);
@@ -98,7 +102,9 @@ final class GrantPublisher {
         }
     }
 
-    /** None that was made for another authority: nodes would refuse such a grant. */
+    /**
+     * Returns the proof of possession to include in the grant. A proof that was made for another authority is omitted, because nodes would reject the grant.
+     */
     private Bytes possession(
             Wanted wanted, NodeKeys keys, DecisionBuilder<NodeEvent, NodeState> step) {
         var proof = keys.possession();
@@ -119,7 +125,7 @@ final class GrantPublisher {
             return proof;
         }
         step.warn(
-                "node %s proves possession of its keys to another authority, so it is granted without; register it again"
+                ("node %s has a proof of key possession for a different authority," + " so its grant omits the proof; register its keys again")
                         .formatted(wanted.spec().node().name()));
         return Bytes.EMPTY;
     }

@@ -21,13 +21,14 @@ import java.util.Optional;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What a Node asks of its Cluster, and until when. */
+/**
+ * Computes the requests that a Node entity sends to the Fabric entity, and determines whether they are still unanswered.
+ */
 final class NodeClaims {
     private NodeClaims() {}
 
     /**
-     * What the node claims as it is wanted now; null when it is not, with revoked keys, or when
-     * Calico came after its grant: then all stays as it is.
+     * Returns the allocation claim for the node's desired state. Returns null, which leaves the allocation unchanged, if the node is not declared, if its keys are revoked, or if Calico took over its pods after its grant was published.
      */
     static @Nullable AllocationClaim claim(NodeState state) {
         if (!(state instanceof Wanted wanted)) {
@@ -40,7 +41,7 @@ final class NodeClaims {
         }
         var node = spec.node();
         if (node.ofCalico() && grant(wanted) != null) {
-            return null; // What its grant names stays its own.
+            return null; // The node retains the allocation in its existing grant.
         }
         return new AllocationClaim(
                 node.name(),
@@ -50,12 +51,16 @@ final class NodeClaims {
                 keys);
     }
 
-    /** Those that are registered; without any, the node's last ones. */
+    /**
+     * Returns the node's registered keys or, if none are registered, its previous keys.
+     */
     static @Nullable NodeKeys keys(Wanted wanted) {
         return wanted.spec().keys() == null ? last(wanted) : wanted.spec().keys();
     }
 
-    /** The keys of the grant that stands, or of the claim that was answered last. */
+    /**
+     * Returns the keys in the node's published grant or, if there is no grant, in its last granted claim.
+     */
     private static @Nullable NodeKeys last(Wanted wanted) {
         var grant = grant(wanted);
         if (grant != null) {
@@ -75,7 +80,9 @@ final class NodeClaims {
         return null;
     }
 
-    /** Whether what the node claims is not answered with what is its own. */
+    /**
+     * Returns whether the node's current allocation claim has not been granted yet.
+     */
     static boolean isDue(NodeState state) {
         var claim = claim(state);
         return claim != null && !claim.equals(state.past().claim());
@@ -95,7 +102,9 @@ final class NodeClaims {
                 : Optional.empty();
     }
 
-    /** What the Cluster must hear when this journal had lost something. */
+    /**
+     * Returns the command that notifies the Fabric entity that this node's journal lost records, or empty if no notification is needed.
+     */
     static Optional<CommandEnvelope> behind(Subject node, NodeState state) {
         var published = state.past().published();
         if (published.found() == 0 || !published.isBehind()) {
@@ -105,7 +114,7 @@ final class NodeClaims {
         var last = published.record(RecordType.NODE_GRANT, node);
         if (last != null
                 && published.payload(RecordType.NODE_GRANT, node) instanceof NodeGrant grant) {
-            // What the dead had by their manifests may be others' by now.
+            // The manifest pod CIDRs of a removed node may have been assigned to other nodes since.
             var pods = published.lives(last) ? grant.podCidrs() : new TreeSet<Cidr>();
             lost =
                     new LostAllocation(

@@ -24,9 +24,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Node, by its subject: declared, it claims from its Cluster what must be its own; with that it
- * is granted, until it is removed. It takes its node's reports, each once, and tells its tunnels
- * what was reported of them.
+ * The event-sourced entity that manages one node, identified by the node's subject. When the node is declared, the entity claims its addresses and keys from the Fabric entity, and then publishes a grant until the node is removed. The entity also journals each of the node's reports exactly once and forwards tunnel reports to the Tunnel entities.
  */
 public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeState> {
     private final Subject node;
@@ -89,8 +87,7 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
     }
 
     /**
-     * One that came back was gone in between, also when nobody told: its old keys are revoked. Not
-     * so when records were found since: their keys may be of a later life, which the journal lost.
+     * Journals a node's new desired state. A node that was added again must have been removed in between, so its old keys are revoked even if the removal command never arrived. This is skipped if records were recovered since the last declaration, because their keys may belong to the node's newer membership, which the journal lost.
      */
     private void declare(
             DecisionBuilder<NodeEvent, NodeState> step, IntentVersion mandate, NodeSpec spec) {
@@ -130,7 +127,9 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
         };
     }
 
-    /** A claim until it is answered, reports until they are journaled, a loss until it is known. */
+    /**
+     * Returns the commands to resend: an allocation claim until it is granted, tunnel reports until they are journaled, and a notification of lost records until a higher epoch starts.
+     */
     @Override
     public List<CommandEnvelope> outstanding(NodeState state) {
         var outgoing = new ArrayList<CommandEnvelope>();
@@ -175,7 +174,9 @@ public final class NodeEntity implements Entity<NodeCommand, NodeEvent, NodeStat
                 && wanted.mandate().epoch() == mandate.epoch();
     }
 
-    /** One that never was needs no removal, but one that was found does. */
+    /**
+     * Returns whether a removal must be journaled. A node that was never declared needs no removal, unless records of it were recovered from the fabric.
+     */
     private static boolean isToBeRemoved(NodeState state, IntentVersion mandate) {
         return switch (state) {
             case Unknown(var past) -> !past.published().records().isEmpty();

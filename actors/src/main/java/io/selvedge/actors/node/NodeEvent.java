@@ -20,7 +20,9 @@ import io.selvedge.wire.ReportCodec;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** What a Node decided, once and for ever. Cases and fields are only ever added. */
+/**
+ * A journaled event of a Node entity. Class and field names are stored in the journal, so subtypes and fields may be added but never renamed or removed.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "declared", value = NodeEvent.Declared.class),
@@ -35,50 +37,63 @@ import org.jspecify.annotations.Nullable;
     @JsonSubTypes.Type(name = "told", value = NodeEvent.Told.class)
 })
 public sealed interface NodeEvent {
-    /** The node is wanted so, and was not before. */
+    /**
+     * The node was declared, or its desired state changed.
+     */
     record Declared(IntentVersion mandate, NodeSpec spec) implements NodeEvent {}
 
     /**
-     * The node is wanted no more.
+     * The node was removed from the fabric.
      *
-     * @param why null where nobody said it
+     * @param why the reason for the removal, or null if it is unknown
      */
     record Removed(
             IntentVersion mandate,
             @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable RemovalReason why)
             implements NodeEvent {}
 
-    /** The Cluster gave the node what it claimed. */
+    /**
+     * The Fabric entity granted the node's claim for addresses and keys.
+     */
     record Granted(AllocationClaim claim, Allocation allocation) implements NodeEvent {}
 
-    /** The Cluster refused a claim. */
+    /**
+     * The Fabric entity rejected the node's claim for addresses and keys.
+     */
     record Refused(AllocationClaim claim, String problem) implements NodeEvent {}
 
-    /** The fabric gave a record back that a restored journal had lost. */
+    /**
+     * A record that was missing from a restored journal was recovered from the fabric.
+     */
     record Recovered(SignedRecord record) implements NodeEvent {}
 
+/**
+     * The Node entity signed and published a record.
+     */
     record Published(SignedRecord record) implements NodeEvent {}
 
-    /** The node numbers its reports from 1 again: of a former epoch none is taken any more. */
+    /**
+     * The node restarted its report numbering at 1 in a new epoch. Reports from earlier epochs are no longer accepted.
+     */
     record EpochOpened(long epoch, long nonce, Instant receivedAt) implements NodeEvent {}
 
     /**
-     * Reports that were never taken, and that the node no longer has: a journal that was restored
-     * has lost them.
+     * A range of the node's reports is permanently lost: a restored journal does not contain them, and the node no longer has them.
      *
-     * @param first up to the number {@code last}
-     * @param at when the next one behind them was made, by the node's clock
-     * @param hlc likewise, by the fabric's hybrid logical clock
+     * @param first the first lost report; the range ends with the number {@code last}
+     * @param at the time of the first report after the gap, on the node's clock
+     * @param hlc the time of the first report after the gap, on the fabric's hybrid logical clock
      */
     record Missed(ReportId first, long last, Instant at, Hlc hlc, Instant receivedAt)
             implements NodeEvent {}
 
-    /** The node reported, and it had not been heard before. */
+    /**
+     * The authority received a new report from the node.
+     */
     record Reported(ReportId id, io.selvedge.model.TimestampedReport what, Instant receivedAt)
             implements NodeEvent {
         /**
-         * A kind that the former release lacks is journaled as that would: it may be rolled back
-         * to.
+         * Creates the event for a report. A report type that the previous release does not know is journaled as raw bytes, as that release would do, so that a rollback can still read the journal.
          */
         static Reported of(
                 ReportId id, io.selvedge.model.TimestampedReport what, Instant receivedAt) {
@@ -92,7 +107,9 @@ public sealed interface NodeEvent {
                     receivedAt);
         }
 
-        /** As this release understands it, whichever journaled it. */
+        /**
+         * Returns the report, decoding it if it was journaled as raw bytes and this release knows its type.
+         */
         public Report understood() {
             try {
                 return what.report() instanceof Report.Unknown(var raw)
@@ -104,6 +121,8 @@ public sealed interface NodeEvent {
         }
     }
 
-    /** What was reported of the tunnel to a peer, up to a report, its Tunnel has journaled. */
+    /**
+     * The Tunnel entity for a peer acknowledged that it has journaled this node's reports up to the given report.
+     */
     record Told(Subject peer, ReportId upTo) implements NodeEvent {}
 }

@@ -29,25 +29,32 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** How a Node takes reports, and what it makes of them for its tunnels. */
+/**
+ * Accepts a node's reports on behalf of its Node entity, and forwards the tunnel reports to the Tunnel entities.
+ */
 final class NodeReports {
     /**
-     * Reports that may wait for their Tunnels. What comes beyond is not taken: it rests on the
-     * node's disk, which has room, and comes again; the state is written down every so often.
+     * The maximum number of reports that may await acknowledgement from Tunnel entities. This limits the size of snapshots. Further reports are not accepted; they remain on the node's disk and are sent again.
      */
     static final int UNTOLD_MAX = 128;
 
-    /** Tunnels that hear side by side of an inventory that lacks them. */
+    /**
+     * The maximum number of Tunnel entities that are notified concurrently that their peer is missing from the node's peer inventory.
+     */
     static final int GONE_AT_ONCE = 8;
 
     private static final int EDGE_PEERS_MAX = 2_000;
     private static final int PEERS_MAX = 20_000;
-    private static final Cause LACKING = Cause.of(Cause.found("planned no more"));
+    private static final Cause LACKING = Cause.of(Cause.found("no longer planned"));
 
-    /** What a persistence id has room for, beside the kind. */
+    /**
+     * The maximum length of a tunnel id, so that the id and the entity kind fit in a persistence id.
+     */
     private static final int TUNNEL_ID_MAX = 240;
 
-    /** What an account takes beside its texts. */
+    /**
+     * The estimated size in bytes of a report's metadata, excluding its strings.
+     */
     private static final int ACCOUNT_SIZE = 50;
 
     private NodeReports() {}
@@ -129,8 +136,7 @@ final class NodeReports {
     }
 
     /**
-     * What waits for a Tunnel, in one command, so that none overtakes another: the oldest of it, as
-     * much as a message holds. The rest follows when that is journaled.
+     * Returns one command per Tunnel entity that has unacknowledged reports, so that reports cannot be reordered. Each command contains the oldest reports that fit in a message. The remaining reports are sent after the acknowledgement.
      */
     static List<CommandEnvelope> outgoing(Subject node, NodeState state) {
         var outgoing = new ArrayList<CommandEnvelope>();
@@ -148,7 +154,9 @@ final class NodeReports {
         return outgoing;
     }
 
-    /** By peer, oldest first. */
+    /**
+     * Returns the unacknowledged tunnel reports, grouped by peer and sorted oldest first.
+     */
     private static Map<Subject, List<TunnelReport>> waiting(Subject node, Past past) {
         var byPeer = new TreeMap<Subject, List<TunnelReport>>();
         for (var reported : past.untold().values()) {
@@ -180,7 +188,9 @@ final class NodeReports {
                 + MessageChunks.size(cause.records().toArray(String[]::new));
     }
 
-    /** A node may report what it likes, but its entity must not choke on it. */
+    /**
+     * Returns whether a reported peer forms a valid tunnel id with this node. A node can report arbitrary data, which must not crash its entity.
+     */
     private static boolean isBetweenTwo(Subject node, Subject peer) {
         return !peer.equals(node)
                 && peer.toString()

@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
-/** What a Node knows. Immutable. */
+/**
+ * The immutable state of a Node entity. Class and field names are stored in snapshots.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "state")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "unknown", value = NodeState.Unknown.class),
@@ -27,10 +29,14 @@ import org.pcollections.TreePMap;
 public sealed interface NodeState {
     Past past();
 
-    /** Whatever may happen to a node, it keeps its past. */
+    /**
+     * Returns a copy of this state with the given lifecycle-independent data.
+     */
     NodeState with(Past past);
 
-    /** Nobody declared it yet, though it may have been found or have reported. */
+    /**
+     * The state of a node that has never been declared, although it may have sent reports or records of it may have been recovered.
+     */
     record Unknown(Past past) implements NodeState {
         @Override
         public NodeState with(Past next) {
@@ -38,7 +44,9 @@ public sealed interface NodeState {
         }
     }
 
-    /** Since it was declared. */
+    /**
+     * The state of a node that is currently declared.
+     */
     record Wanted(IntentVersion mandate, NodeSpec spec, Past past) implements NodeState {
         @Override
         public NodeState with(Past next) {
@@ -46,7 +54,9 @@ public sealed interface NodeState {
         }
     }
 
-    /** Since it was wanted no more. */
+    /**
+     * The state of a node that has been removed from the fabric.
+     */
     record Removed(IntentVersion mandate, Past past) implements NodeState {
         @Override
         public NodeState with(Past next) {
@@ -55,12 +65,12 @@ public sealed interface NodeState {
     }
 
     /**
-     * What a node has of before.
+     * The data that a Node entity retains in every lifecycle state: its published records, its allocation and its report tracking.
      *
-     * @param claim the last one that the Cluster answered with what is the node's
-     * @param refused the last one that it answered with a reason, until it answers otherwise
-     * @param inbox how far the node's reports were taken
-     * @param untold reports of tunnels that their Tunnels have not journaled yet
+     * @param claim the last allocation claim that the Fabric entity granted
+     * @param refused the last allocation claim that the Fabric entity rejected; cleared when a claim is granted
+     * @param inbox the position up to which the node's reports have been accepted
+     * @param untold the tunnel reports that their Tunnel entities have not acknowledged yet
      */
     record Past(
             @JsonProperty("stand") PublicationState published,
@@ -81,7 +91,8 @@ public sealed interface NodeState {
                         ReportedPeers.NONE);
 
         public Past {
-            peers = Objects.requireNonNullElse(peers, ReportedPeers.NONE); // in older snapshots
+            peers = Objects.requireNonNullElse(peers, ReportedPeers.NONE); // Older snapshots do not contain this
+                                                                           // field.
         }
 
         Past with(PublicationState next) {
@@ -92,7 +103,9 @@ public sealed interface NodeState {
             return new Past(published, answered, given, null, inbox, untold, peers);
         }
 
-        /** What is the node's for ever stays, the claim itself does not. */
+        /**
+         * Returns the data after the node's removal. The claims are cleared, but the permanent allocation is retained.
+         */
         Past dismissed() {
             return new Past(published, null, allocation, null, inbox, untold, peers);
         }

@@ -10,16 +10,18 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * To whom a node has tunnels, by its reports. Immutable.
+ * The peers to which a node has tunnels, according to the node's reports. Immutable.
  *
- * @param had since which report
- * @param gone those that an inventory lacked, until their Tunnels have journaled that
+ * @param had each current peer, with the id of the report that first mentioned it
+ * @param gone the peers that were missing from a peer inventory, until their Tunnel entities acknowledge the removal
  */
 public record ReportedPeers(
         PSortedMap<Subject, ReportId> had, PSortedMap<Subject, ReportOrigin> gone) {
     static final ReportedPeers NONE = new ReportedPeers(TreePMap.empty(), TreePMap.empty());
 
-    /** Keeps track of {@code most} peers: a node may make up any number of them. */
+    /**
+     * Applies a tunnel report. At most {@code most} peers are tracked, because a node could report an unlimited number of fake peers.
+     */
     ReportedPeers with(Report.Tunnel tunnel, ReportId id, int most) {
         var peer = tunnel.peer();
         if (tunnel.stage() == Report.Stage.REMOVED) {

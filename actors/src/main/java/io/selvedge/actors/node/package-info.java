@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The entity Node: whether a node is of the fabric, and as what, and what it reports of itself.
- * {@link io.selvedge.actors.node.NodeEntity} is the way in. Knows no Akka, clock, I/O or
- * randomness.
+ * The Node entity, which manages one node's membership and grant and journals the node's reports. Start with {@link io.selvedge.actors.node.NodeEntity}. This package does not use Akka, clocks, I/O or randomness.
  */
 @NullMarked
 package io.selvedge.actors.node;

@@ -7,12 +7,16 @@ import io.selvedge.actors.persistence.JournalSettings.PostgreSql;
 import java.sql.SQLException;
 import java.util.Set;
 
-/** What a database's refusal means for whoever wrote the setting. */
+/**
+ * Translates SQL exceptions into error messages that explain how to fix the journal's configuration.
+ */
 final class DatabaseFaults {
     private static final int H2_IN_USE = 90020;
     private static final int H2_CORRUPT = 90030;
 
-    /** Closed, shut down, and the failed write itself. */
+    /**
+     * The H2 error codes for a closed database, a database that was shut down, and the failed write that closes a database.
+     */
     private static final Set<Integer> H2_CLOSED = Set.of(90098, 90121, 90028);
 
     private DatabaseFaults() {}
@@ -27,7 +31,9 @@ final class DatabaseFaults {
         return new JournalException(JournalSettings.FIELD + ": " + said, failed, inUse);
     }
 
-    /** Whether H2 refuses because it has closed its file. */
+    /**
+     * Returns whether an exception means that H2 has closed its database file.
+     */
     static boolean isClosed(SQLException failed) {
         return H2_CLOSED.contains(failed.getErrorCode());
     }
@@ -35,11 +41,10 @@ final class DatabaseFaults {
     private static String ofFile(H2 file, SQLException failed) {
         return switch (failed.getErrorCode()) {
             case H2_IN_USE ->
-                    ("another process uses %s, and an H2 file serves one cloud node: end that process, or"
-                                    + " move to PostgreSQL, which three or more cloud nodes share")
+                    ("%s is in use by another process, and an H2 file supports only" + " one cloud node: stop that process, or use PostgreSQL to share" + " the journal among three or more cloud nodes")
                             .formatted(file);
             case H2_CORRUPT ->
-                    "%s is damaged: restore it from a backup (%s)"
+                    "%s is corrupt: restore it from a backup (%s)"
                             .formatted(file, failed.getMessage());
             default -> "cannot open %s: %s".formatted(file, failed.getMessage());
         };
@@ -49,20 +54,19 @@ final class DatabaseFaults {
         var state = failed.getSQLState() == null ? "" : failed.getSQLState();
         return switch (state) {
             case "28P01", "28000" ->
-                    "%s refuses user '%s': correct ?user= there, or the password in the file that %s names"
+                    ("%s rejected the login of user '%s': correct the user parameter" + " in the URL, or the password in the file specified by %s")
                             .formatted(server, server.user(), JournalSettings.PASSWORD_FIELD);
             case "08004" ->
-                    "%s refuses the connection (%s): give the password in a file and name that in %s"
+                    ("%s rejected the connection (%s): store the password in a file" + " and set %s to its path")
                             .formatted(server, failed.getMessage(), JournalSettings.PASSWORD_FIELD);
             case "3D000" ->
-                    "%s has no database '%s': create it (createdb -O %s %s), or name another there"
+                    ("%s has no database '%s': create it (createdb -O %s %s), or" + " specify a different database in the URL")
                             .formatted(server, server.database(), server.user(), server.database());
             case "42501" ->
-                    ("user '%s' may not make tables in %s: make it the database's owner, or GRANT CREATE"
-                                    + " ON SCHEMA to it")
+                    ("user '%s' is not permitted to create tables in %s: make the" + " user the owner of the database, or run GRANT CREATE ON SCHEMA" + " for the user")
                             .formatted(server.user(), server);
             case "08001", "08006", "57P03" ->
-                    "cannot reach %s (%s): correct host and port there, or start the server"
+                    ("cannot connect to %s (%s): correct the host and port in the" + " URL, or start the server")
                             .formatted(server, failed.getMessage());
             default -> "cannot use %s: %s".formatted(server, failed.getMessage());
         };

@@ -7,13 +7,14 @@ import io.selvedge.actors.entity.EntityId;
 import io.selvedge.actors.entity.EntityKind;
 
 /**
- * Entities as the journal names them: {@code Node|beijing/uid-1}. A tunnel's id has a bar of its
- * own. Names stay once a journal stands.
+ * Converts between entity ids and Akka persistence ids, such as {@code Node|beijing/uid-1}. A tunnel's id contains a second vertical bar. These names are stored in journals and must not change.
  */
 public final class EntityNames {
     private EntityNames() {}
 
-    /** {@code Node}: the type of shards, and of tags. */
+    /**
+     * Returns the name of an entity kind, such as {@code Node}, as used for sharding types and event tags.
+     */
     public static String kind(EntityKind kind) {
         return switch (kind) {
             case CLUSTER -> "Cluster";
@@ -28,12 +29,16 @@ public final class EntityNames {
         return PersistenceId.ofUniqueId(prefix(entity.kind()) + entity.id());
     }
 
-    /** What only entities of the kind begin with; the journal also has actors of Akka's own. */
+    /**
+     * Returns the prefix that identifies the persistence ids of one entity kind. The journal also contains the ids of Akka's internal actors.
+     */
     public static String prefix(EntityKind kind) {
         return kind(kind) + "|";
     }
 
-    /** What {@link #of(EntityId)} names so. */
+    /**
+     * Parses a persistence id that was created by {@link #of(EntityId)}.
+     */
     public static EntityId of(String persistenceId) {
         int bar = persistenceId.indexOf('|');
         for (var kind : EntityKind.values()) {
@@ -41,10 +46,12 @@ public final class EntityNames {
                 return new EntityId(kind, persistenceId.substring(bar + 1));
             }
         }
-        throw new IllegalArgumentException("'" + persistenceId + "' is no entity's");
+        throw new IllegalArgumentException("persistence id '" + persistenceId + "' does not belong to a known kind of entity");
     }
 
-    /** The tag of an entity's events. */
+    /**
+     * Returns the tag of an entity's events, which assigns them to a projection slice.
+     */
     public static String tag(EntityId entity) {
         return Slice.of(of(entity)).tag(kind(entity.kind()));
     }

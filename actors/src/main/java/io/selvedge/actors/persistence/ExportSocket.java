@@ -21,29 +21,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a backup is taken of an H2 file, which one process alone can read, while it is in use: on a
- * Unix socket beside the file, for the file's owner. The client sends the head that the backup is
- * to have, which is a line, and is sent the backup.
+ * Serves backups of an H2 journal while it is in use, because only one process can open the file. The server listens on a Unix socket in the journal's directory that only the file's owner can use. The client sends the backup's header line and receives the complete backup.
  */
 final class ExportSocket {
     private static final Logger LOG = LoggerFactory.getLogger(ExportSocket.class);
 
-    /** The database may read long before it gives the first row. */
+    /**
+     * The client's timeout for a backup. The database may need a long time to return the first row.
+     */
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
     private ExportSocket() {}
 
-    /** Null where it cannot be: then backups wait for the node to end, and all else goes on. */
+    /**
+     * Starts the backup server. Returns null if the socket cannot be opened; the node then runs normally, but must be stopped for a backup.
+     */
     static @Nullable LineServer open(JournalSettings.H2 file, DataSource reads) {
         try {
             return LineServer.open(path(file), (head, out) -> answer(reads, head, out));
         } catch (IOException | UnsupportedOperationException refused) {
-            LOG.atWarn().setCause(refused).log("no backups of the journal while this node runs");
+            LOG.atWarn().setCause(refused).log("failed to open the journal's export socket; backups are not possible" + " while this node is running");
             return null;
         }
     }
 
-    /** Sends a backup from the process that has the file; false when there is none. */
+    /**
+     * Copies a backup from the process that has the H2 file open. Returns false if no process is listening on the socket.
+     */
     static boolean copy(JournalSettings.H2 file, String head, OutputStream out) throws IOException {
         try {
             new LineClient(path(file), PATIENCE).ask(head, out);
@@ -57,7 +61,9 @@ final class ExportSocket {
         return file.folder().resolve("export.sock");
     }
 
-    /** A client that lacks the last line knows that it has no backup. */
+    /**
+     * Writes a backup to a client. A failure is only logged, because the client detects it by the missing checksum line.
+     */
     private static void answer(DataSource reads, String line, OutputStream client)
             throws IOException {
         var request = new ByteArrayInputStream((line + "\n").getBytes(StandardCharsets.UTF_8));
@@ -68,7 +74,7 @@ final class ExportSocket {
             JournalRows.write(connection, JournalDataSource.Dialect.H2, writer);
             writer.finish();
         } catch (IOException | SQLException failed) {
-            LOG.atWarn().setCause(failed).log("a backup of the journal was not finished");
+            LOG.atWarn().setCause(failed).log("failed to complete a journal backup");
         }
     }
 }

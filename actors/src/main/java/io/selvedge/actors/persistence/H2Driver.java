@@ -12,19 +12,19 @@ import org.h2.jdbc.JdbcConnection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * H2's driver, with connections that can be aborted. A pool that closes aborts those in use; H2's
- * own ignore it, and the rows of what they had begun stay locked for as long as the process lives.
+ * An H2 JDBC driver whose connections can be aborted. A connection pool aborts its active connections when it closes. Standard H2 connections ignore the abort, so their open transactions would lock rows until the process exits.
  */
 public final class H2Driver extends org.h2.Driver {
     /**
-     * The plugin asks for new events by a range on the wrong side of a join, for which H2 reads all
-     * tags there ever were.
+     * Matches the Akka Persistence JDBC query that polls for new events. The query applies its range to the wrong side of a join, which makes H2 scan all event tags, so this driver rewrites it.
      */
     private static final Pattern POLL =
             Pattern.compile(
                     "\\((x\\d+\\.x\\d+) > \\?\\) and \\(\\1 <= \\?\\)\\)\\) and \\(\\1 = (x\\d+\\.\"event_id\")\\)");
 
-    /** Called by connection pools. */
+    /**
+     * Creates the driver. Connection pools call this constructor by reflection.
+     */
     public H2Driver() {}
 
     @Override
@@ -43,13 +43,15 @@ public final class H2Driver extends org.h2.Driver {
                     POLL.matcher(sql).replaceFirst("($2 > ?) and ($2 <= ?))) and ($1 = $2)"));
         }
 
-        /** Returns when the transaction is rolled back. */
+        /**
+         * Closes the connection and returns after its transaction has been rolled back.
+         */
         @Override
         public void abort(Executor executor) {
             try {
                 close();
             } catch (SQLException failed) {
-                throw new IllegalStateException("cannot abort " + this, failed);
+                throw new IllegalStateException("failed to abort database connection " + this, failed);
             }
         }
     }

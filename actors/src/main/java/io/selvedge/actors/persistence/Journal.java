@@ -15,12 +15,14 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The authority's journal, open: its tables are this version's, and this node has a {@link
- * JournalLock} at it. Akka Persistence reaches it by {@link #settings}, read sides and projections
- * by {@link #reads}. Thread-safe. One outlives many actor systems.
+ * An open connection to the authority's event journal. The schema is up to date, and this node holds a {@link JournalLock}.
+ *
+ * <p>Akka Persistence connects with {@link #settings}, and queries and projections use {@link #reads}. This class is thread-safe, and one instance outlives restarts of the actor system.
  */
 public final class Journal implements AutoCloseable {
-    /** As many as the threads that run projections, see {@code journal.conf}. */
+    /**
+     * The size of the read connection pool, which matches the number of projection threads in {@code journal.conf}.
+     */
     private static final int READERS = 4;
 
     private final JournalDataSource connector;
@@ -42,11 +44,9 @@ public final class Journal implements AutoCloseable {
     }
 
     /**
-     * Connects, brings the tables to this version's and takes a place. Waits for the database, at
-     * most about ten seconds when it does not answer.
+     * Connects to the database, migrates its schema and acquires the journal lock. Blocks for at most about ten seconds if the database does not respond.
      *
-     * @throws JournalException when this cannot be, saying which setting to correct or what else to
-     *     do
+     * @throws JournalException if the journal cannot be opened; the message names the setting to correct or the action to take
      */
     public static Journal open(JournalSettings settings, JournalModeCheck claim)
             throws JournalException {
@@ -70,7 +70,9 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    /** What an actor system needs beside its own settings to persist here. Holds the password. */
+    /**
+     * Returns the Akka configuration for persisting events in this journal. The configuration contains the database password.
+     */
     public Config settings() {
         var dialect = connector.dialect();
         var slick = "akka-persistence-jdbc.shared-databases.slick.";
@@ -86,8 +88,8 @@ public final class Journal implements AutoCloseable {
                                 connector.user(),
                                 slick + "db.password",
                                 connector.password(),
-                                // H2 writes one commit after the other; what waits meanwhile goes
-                                // into the next.
+                                // H2 commits serially, so a single writer batches all waiting
+                                // events into the next commit.
                                 "jdbc-journal.parallelism",
                                 connector.settings() instanceof JournalSettings.H2 ? 1 : 8,
                                 "akka.projection.jdbc.dialect",
@@ -96,31 +98,33 @@ public final class Journal implements AutoCloseable {
                 .withFallback(ConfigFactory.parseResources(Journal.class, "journal.conf"));
     }
 
-    /** Connections for read sides, four of them, in auto-commit mode. */
+    /**
+     * Returns a pool of four auto-commit connections for queries and projections.
+     */
     public DataSource reads() {
         return reads;
     }
 
-    /** Who is a member of the cluster, as the nodes that share this journal tell. */
+    /**
+     * Returns the Akka cluster membership that the cloud nodes record in this journal's database.
+     */
     public JournalMembers membership() {
         return membership;
     }
 
     /**
-     * A transaction for a projection, which fails, and is tried again, while there is no
-     * connection.
+     * Starts a database transaction for a projection. If no connection is available, this method throws and the projection retries.
      */
     public JournalSession session() {
         try {
             return new JournalSession(reads.getConnection());
         } catch (SQLException unreachable) {
-            throw new IllegalStateException("no connection to " + connector, unreachable);
+            throw new IllegalStateException("failed to connect to the journal database " + connector, unreachable);
         }
     }
 
     /**
-     * The folder of a file that H2 has closed, as it does for good after one write has failed; null
-     * while it is open, and for a server, which comes back by itself. For one thread.
+     * Returns the directory of the H2 file if H2 has closed it, which happens permanently after a failed write. Returns null if the file is open, and always for PostgreSQL, which recovers by itself. Not thread-safe.
      */
     public @Nullable Path closedFile() {
         if (!(connector.settings() instanceof JournalSettings.H2 file)) {

@@ -18,16 +18,19 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.h2.engine.Constants;
 
-/** How JDBC and what stands on it reach one journal. The password is in no {@code toString}. */
+/**
+ * The JDBC connection parameters of a journal database. {@code toString} never includes the password.
+ */
 record JournalDataSource(
         JournalSettings settings, Dialect dialect, String url, String user, String password) {
     /**
-     * What a node holds that froze, or whose machine is gone, amid a transaction: an event's
-     * number, for which the entity's next owner waits. The server ends such a transaction.
+     * The PostgreSQL option that aborts idle transactions. If a cloud node freezes or fails during a transaction, it holds the lock on an event's sequence number, which would block the entity's next owner.
      */
     private static final String GIVE_UP_LOCKS = "-c idle_in_transaction_session_timeout=5s";
 
-    /** The two databases' names for themselves, one per library. */
+    /**
+     * The settings that differ between H2 and PostgreSQL, for each library that accesses the journal.
+     */
     enum Dialect {
         H2(
                 "h2",
@@ -49,10 +52,14 @@ record JournalDataSource(
         final String slickProfile;
         final String projectionDialect;
 
-        /** What lets the next event have a number. */
+        /**
+         * The SQL statement that sets the ordering number of the next event. The caller appends the number.
+         */
         final String orderingFrom;
 
-        /** In which a transaction sees one moment, phantoms included. */
+        /**
+         * The transaction isolation level that provides a consistent snapshot without phantom reads.
+         */
         final int snapshotIsolation;
 
         Dialect(
@@ -71,7 +78,9 @@ record JournalDataSource(
         }
     }
 
-    /** Prepares the folder of a file, or reads the password for a server. */
+    /**
+     * Creates the connection parameters. This also creates the directory of an H2 file, or reads the password file for PostgreSQL.
+     */
     static JournalDataSource of(JournalSettings settings) throws JournalException {
         return switch (settings) {
             case H2 file -> ofFile(file);
@@ -108,13 +117,13 @@ record JournalDataSource(
             SecretFile.requirePrivate(SecretFile.reclaim(file.folder()));
         } catch (IOException failed) {
             throw new JournalException(
-                    "%s: cannot use the folder %s: %s"
+                    "%s: cannot use directory %s: %s"
                             .formatted(JournalSettings.FIELD, file.folder(), failed.getMessage()),
                     failed);
         }
-        // WRITE_DELAY=0: a commit is written before it returns, not half a second later.
-        // async: an interrupted thread would otherwise close the file for all of this process.
-        // DATABASE_TO_UPPER=FALSE: the plugin quotes its lower-case names here and there.
+        // WRITE_DELAY=0 writes a commit before it returns instead of half a second later. The async
+        // file system prevents a thread interrupt from closing the file for the whole process.
+        // DATABASE_TO_UPPER=FALSE is needed because the Akka plugin quotes some lower-case names.
         var url =
                 "jdbc:h2:%s:async:%s;WRITE_DELAY=0;DATABASE_TO_UPPER=FALSE;DB_CLOSE_ON_EXIT=FALSE"
                         .formatted(FsyncFilePath.SCHEME, file.folder().resolve("journal"));
@@ -147,7 +156,7 @@ record JournalDataSource(
             return SecretFile.text(file);
         } catch (FileSystemException unreadable) {
             throw new JournalException(
-                    "%s: cannot read %s: write the password of %s to it"
+                    ("%s: cannot read password file %s: make sure that it is" + " readable and contains the password for %s")
                             .formatted(JournalSettings.PASSWORD_FIELD, file, server),
                     unreadable);
         } catch (IOException refused) {

@@ -4,7 +4,9 @@ package io.selvedge.actors.persistence;
 
 import org.jspecify.annotations.Nullable;
 
-/** Why a journal cannot be used now; the message names the setting and what to do. */
+/**
+ * Thrown when the authority's journal cannot be used. The message names the relevant setting and the fix.
+ */
 public final class JournalException extends Exception {
     private final boolean inUse;
 
@@ -21,7 +23,9 @@ public final class JournalException extends Exception {
         this(message, null);
     }
 
-    /** Whether a node that runs has the journal: the same works once it has ended. */
+    /**
+     * Returns whether another running node is using the journal, in which case a retry succeeds after that node stops.
+     */
     public boolean isInUse() {
         return inUse;
     }

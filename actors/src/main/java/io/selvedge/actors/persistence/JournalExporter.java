@@ -23,8 +23,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a journal as they are at one moment: all events in their order, then the newest
- * snapshot of each entity. Read in pages, in one transaction, which the caller ends.
+ * Reads a consistent snapshot of a journal for a backup: all events in order, followed by the latest snapshot of each entity. Rows are read in pages within one transaction, which the caller must end.
  */
 final class JournalExporter implements Rows {
     private static final int PAGE = 500;
@@ -49,7 +48,7 @@ final class JournalExporter implements Rows {
             }
             return page.poll();
         } catch (SQLException failed) {
-            throw new IOException("the journal could not be read: " + failed.getMessage(), failed);
+            throw new IOException("failed to read the journal: " + failed.getMessage(), failed);
         }
     }
 

@@ -15,8 +15,7 @@ import java.sql.Types;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts rows into an empty journal, within a transaction of the caller's. Events are ordered anew,
- * from one and without gaps, so projections of this journal have to begin anew, too.
+ * Inserts backup rows into an empty journal within the caller's transaction. Events get new ordering numbers that start at 1 and have no gaps, so projections of this journal must restart from the beginning.
  */
 final class JournalImporter implements AutoCloseable {
     private static final int BATCH = 500;
@@ -47,7 +46,9 @@ final class JournalImporter implements AutoCloseable {
         this.snapshot = connection.prepareStatement(SNAPSHOT);
     }
 
-    /** Gives how many there were. */
+    /**
+     * Inserts all rows and returns their number.
+     */
     long put(Rows all) throws SQLException, IOException {
         for (var row = all.next(); row != null; row = all.next()) {
             put(row);
@@ -105,7 +106,9 @@ final class JournalImporter implements AutoCloseable {
         snapshot.executeBatch();
     }
 
-    /** What is persisted next is ordered after these. */
+    /**
+     * Resets the journal's ordering sequence, so that new events are ordered after the imported events.
+     */
     private void restart() throws SQLException {
         try (var statement = connection.createStatement()) {
             statement.execute(dialect.orderingFrom + (ordering + 1));

@@ -8,12 +8,14 @@ import java.sql.Timestamp;
 import java.time.Instant;
 
 /**
- * A cloud node's place at a journal, held by a connection of its own: the database gives it back
- * when the node dies. A node that is alone has the journal for itself; nodes of a cluster share it.
- * What keeps two owners of one entity apart is not this but the key of the journal's rows.
+ * A cloud node's lock on the journal. The lock is tied to a dedicated connection, so the database releases it if the node fails. A single cloud node locks the journal exclusively, and the nodes of a cluster share the lock.
+ *
+ * <p>This lock does not prevent two nodes from writing events for the same entity. The primary key of the journal table does that.
  */
 final class JournalLock implements AutoCloseable {
-    /** The lock's name among PostgreSQL's advisory locks; H2 locks its file instead. */
+    /**
+     * The id of the PostgreSQL advisory lock. H2 uses a file lock instead.
+     */
     private static final long LOCK = 0x5E1_7ED6EL;
 
     private final Connection connection;
@@ -22,7 +24,9 @@ final class JournalLock implements AutoCloseable {
         this.connection = connection;
     }
 
-    /** Takes a place, on a connection that is the seat's from then on, also if this throws. */
+    /**
+     * Acquires the journal lock. The lock takes ownership of the connection, and closes it if this method throws.
+     */
     static JournalLock take(
             JournalDataSource connector, Connection connection, JournalModeCheck claim)
             throws JournalException {
@@ -48,11 +52,13 @@ final class JournalLock implements AutoCloseable {
         try {
             connection.close();
         } catch (SQLException failed) {
-            throw new JournalException("cannot leave the journal: " + failed.getMessage(), failed);
+            throw new JournalException("failed to release the journal lock: " + failed.getMessage(), failed);
         }
     }
 
-    /** Reads a row, and not what was remembered of it. */
+    /**
+     * Checks that the database is readable, with a query that cannot be answered from a result cache.
+     */
     void touch() throws SQLException {
         try (var statement = connection.createStatement()) {
             statement.execute("SELECT fabric, RANDOM() FROM authority");
@@ -62,8 +68,7 @@ final class JournalLock implements AutoCloseable {
     private void lock(JournalDataSource connector, JournalModeCheck claim)
             throws SQLException, JournalException {
         try (var statement = connection.createStatement()) {
-            // A node whose machine is gone is noticed within 20 s, not after PostgreSQL's two
-            // hours.
+            // Detect a failed host within 20 s instead of PostgreSQL's default of two hours.
             statement.execute("SET tcp_keepalives_idle = 5");
             statement.execute("SET tcp_keepalives_interval = 5");
             statement.execute("SET tcp_keepalives_count = 3");
@@ -83,10 +88,8 @@ final class JournalLock implements AutoCloseable {
         var names = holders.isEmpty() ? "another cloud node" : String.join(" and ", holders);
         return new JournalException(
                 (claim.isAlone()
-                                ? "%s: %s is in use by %s, but %s knows of no cloud node beside itself: declare"
-                                        + " at least three, or end the others"
-                                : "%s: %s is in use by %s, which knows of no other cloud node, so %s cannot share"
-                                        + " it: restart that one once all are declared")
+                                ? "%s: %s is in use by %s, but %s is configured as" + " the only cloud node: declare at least three cloud" + " nodes, or stop the other nodes"
+                                : "%s: %s is locked by %s, which runs as the only" + " cloud node, so %s cannot share it: declare all" + " cloud nodes, then restart the node that holds the" + " lock")
                         .formatted(JournalSettings.FIELD, connector, names, claim.node()),
                 null,
                 true);
@@ -102,7 +105,7 @@ final class JournalLock implements AutoCloseable {
         var owner = Sql.query(connection, sql, row -> row.getString(1)).getFirst();
         if (!owner.equals(claim.fabric())) {
             throw new JournalException(
-                    "%s: %s belongs to the fabric '%s', not to '%s': give each fabric a database of its own"
+                    ("%s: %s belongs to fabric '%s', not to '%s': use a separate" + " database for each fabric")
                             .formatted(JournalSettings.FIELD, connector, owner, claim.fabric()));
         }
     }

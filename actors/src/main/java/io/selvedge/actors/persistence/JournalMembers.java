@@ -10,15 +10,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which cloud nodes are members of a cluster, as they tell through the database that they share:
- * what keeps a node that is cut off from the others from forming a second cluster over one journal.
- * All times are the database's. Thread-safe; may wait for the database for five seconds.
+ * Tracks which cloud nodes are members of an Akka cluster, using heartbeats in their shared database. This prevents a partitioned node from forming a second cluster on the same journal. All timestamps come from the database clock. Thread-safe; methods may block on the database for up to five seconds.
  */
 public final class JournalMembers {
-    /** How often a member tells. */
+    /**
+     * The interval at which each cluster member writes its heartbeat to the database.
+     */
     public static final Duration BEAT = Duration.ofSeconds(5);
 
-    /** As long as the others need to notice that a cluster is gone: six beats. */
+    /**
+     * The time after its last heartbeat at which a node is no longer considered a member, in seconds. It equals six heartbeats, the time that other nodes need to detect a lost cluster.
+     */
     private static final int SILENT_SECONDS = 30;
 
     private static final Logger LOG = LoggerFactory.getLogger(JournalMembers.class);
@@ -26,7 +28,9 @@ public final class JournalMembers {
     private final DataSource database;
     private final JournalModeCheck claim;
 
-    /** Members could not tell while the database was away: they have some beats to do so. */
+    /**
+     * The {@code System.nanoTime} before which this node must not form a cluster. Members cannot write heartbeats during a database outage, so they get a grace period afterwards.
+     */
     private volatile long doubtedUntil = System.nanoTime();
 
     JournalMembers(DataSource database, JournalModeCheck claim) {
@@ -34,7 +38,9 @@ public final class JournalMembers {
         this.claim = claim;
     }
 
-    /** Tells that this node is a member now. */
+    /**
+     * Writes a heartbeat that marks this node as a current cluster member.
+     */
     public void beat() {
         if (claim.isAlone()) {
             return;
@@ -42,11 +48,13 @@ public final class JournalMembers {
         try (var connection = database.getConnection()) {
             beat(connection);
         } catch (SQLException unreachable) {
-            LOG.warn("cannot tell that this node is a member: {}", unreachable.getMessage());
+            LOG.warn("failed to write the cluster membership heartbeat to the database: {}", unreachable.getMessage());
         }
     }
 
-    /** Whether no other node has been a member for half a minute; false when nobody can say. */
+    /**
+     * Returns whether this node may form a new cluster because no other node has written a heartbeat for 30 seconds. Returns false if the database is unreachable.
+     */
     public boolean mayForm() {
         if (claim.isAlone()) {
             return true;
@@ -54,12 +62,14 @@ public final class JournalMembers {
         try (var connection = database.getConnection()) {
             return areOthersSilent(connection);
         } catch (SQLException unreachable) {
-            LOG.warn("cannot tell whether there is a cluster: {}", unreachable.getMessage());
+            LOG.warn("failed to check the database for an existing cluster: {}", unreachable.getMessage());
             return false;
         }
     }
 
-    /** The same, and this node is a member if so: of several that ask at once, one may form. */
+    /**
+     * Atomically checks that no other node is a cluster member and, if so, registers this node as a member. If several nodes call this method concurrently, at most one may form the cluster.
+     */
     public boolean claimForming() {
         if (claim.isAlone()) {
             return true;
@@ -76,7 +86,7 @@ public final class JournalMembers {
             return may;
         } catch (SQLException unreachable) {
             doubtedUntil = System.nanoTime() + BEAT.multipliedBy(3).toNanos();
-            LOG.warn("cannot claim to form a cluster: {}", unreachable.getMessage());
+            LOG.warn("failed to acquire the right to form a new cluster: {}", unreachable.getMessage());
             return false;
         }
     }

@@ -14,9 +14,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 
-/** A journal out of its database, and into another, of whichever kind. Blocks. */
+/**
+ * Exports the authority's journal to a backup, and imports a backup into an empty H2 or PostgreSQL journal. All methods block.
+ */
 public final class JournalRows {
-    /** What has to be empty, or the audit would pass over what is filled in. */
+    /**
+     * The tables that must be empty before an import. Otherwise the audit projections would skip the imported events.
+     */
     private static final List<String> TABLES =
             List.of(
                     "event_journal",
@@ -29,10 +33,10 @@ public final class JournalRows {
     private JournalRows() {}
 
     /**
-     * Writes a backup of a journal as it is at one moment; whoever uses the journal goes on.
+     * Writes a consistent backup of a journal without interrupting the nodes that use it.
      *
-     * @param head which the backup is to have
-     * @param out not closed; what it was given is a backup only if its last line came through
+     * @param head the header to write to the backup
+     * @param out the destination, which is not closed; the backup is valid only if its final checksum line was written
      */
     public static void export(JournalSettings settings, BackupHead head, OutputStream out)
             throws JournalException, IOException {
@@ -56,9 +60,9 @@ public final class JournalRows {
     }
 
     /**
-     * Fills an empty journal, all of it or nothing; gives the number of rows.
+     * Imports rows into an empty journal in one transaction, and returns the number of rows.
      *
-     * @param claim of the one node that has the journal meanwhile
+     * @param claim identifies the single node that locks the journal during the import
      */
     public static long fill(JournalSettings settings, JournalModeCheck claim, Rows rows)
             throws JournalException, IOException {
@@ -79,7 +83,9 @@ public final class JournalRows {
         }
     }
 
-    /** All rows as they are at one moment. */
+    /**
+     * Writes all rows of the journal to a backup, from one consistent database snapshot.
+     */
     static void write(Connection connection, JournalDataSource.Dialect dialect, BackupWriter writer)
             throws SQLException, IOException {
         connection.setAutoCommit(false);
@@ -108,7 +114,7 @@ public final class JournalRows {
             long count = Sql.query(connection, sql, row -> row.getLong(1)).getFirst();
             if (count > 0) {
                 throw new JournalException(
-                        "%s: %s holds %d rows of %s already: name an empty one, or move this one away"
+                        ("%s: %s is not empty (%d rows in table %s): specify an" + " empty database, or move the existing journal away")
                                 .formatted(JournalSettings.FIELD, settings, count, table));
             }
         }
@@ -128,7 +134,7 @@ public final class JournalRows {
 
     private static JournalException absent(JournalSettings settings) {
         return new JournalException(
-                "%s: %s holds no journal: name the one that the authority uses"
+                ("%s: %s does not contain a journal: specify the database that the" + " authority uses")
                         .formatted(JournalSettings.FIELD, settings));
     }
 }

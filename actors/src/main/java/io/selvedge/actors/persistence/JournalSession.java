@@ -7,7 +7,9 @@ import akka.projection.jdbc.JdbcSession;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** One transaction of a projection: what it writes and how far it read commit together. */
+/**
+ * A database transaction of an Akka projection, in which the projection's writes and its offset commit together.
+ */
 public final class JournalSession implements JdbcSession {
     private final Connection connection;
 

@@ -12,12 +12,16 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Where the authority's journal lies: the meaning of {@value #FIELD}. */
+/**
+ * The location of the authority's journal database, parsed from the setting {@value #FIELD}.
+ */
 public sealed interface JournalSettings {
     String FIELD = "selvedge.node.authority.journal";
     String PASSWORD_FIELD = "selvedge.node.authority.password-file";
 
-    /** A file that one process uses: for one cloud node. */
+    /**
+     * A journal in an embedded H2 file, which only one cloud node can use.
+     */
     record H2(Path folder) implements JournalSettings {
         @Override
         public String toString() {
@@ -26,10 +30,10 @@ public sealed interface JournalSettings {
     }
 
     /**
-     * A server that one cloud node uses alone, or at least three share.
+     * A journal on a PostgreSQL server, used by one cloud node or shared by at least three.
      *
-     * @param options of the driver: {@code sslmode}, {@code sslrootcert}, {@code currentSchema}
-     * @param passwordFile read when connecting; null where the server asks for no password
+     * @param options the JDBC driver options, such as {@code sslmode}, {@code sslrootcert} and {@code currentSchema}
+     * @param passwordFile the file from which the password is read when connecting, or null if the server requires no password
      */
     record PostgreSql(
             String host,
@@ -47,15 +51,14 @@ public sealed interface JournalSettings {
             for (var name : options.keySet()) {
                 require(
                         OPTIONS.contains(name),
-                        "knows no '%s'; beside user it takes %s"
+                        ("has the unknown parameter '%s'; the supported parameters" + " are user, %s")
                                 .formatted(name, String.join(", ", OPTIONS)));
             }
             if (!isLoopback(host)) {
                 var mode = options.computeIfAbsent("sslmode", _ -> "verify-full");
                 require(
                         Set.of("verify-full", "verify-ca").contains(mode),
-                        ("has sslmode=%s, which proves no server's identity; over a network use"
-                                        + " sslmode=verify-full with sslrootcert=<file of the server's CA>")
+                        ("has sslmode=%s, which does not verify the server's" + " identity; for a remote server, use sslmode=verify-full" + " with sslrootcert=<path of the server's CA certificate>")
                                 .formatted(mode));
             }
         }
@@ -67,19 +70,18 @@ public sealed interface JournalSettings {
     }
 
     /**
-     * Reads the setting.
+     * Parses the journal setting.
      *
-     * @param journal {@code h2}, {@code h2:<folder>} or {@code
-     *     postgresql://host[:port]/database?user=name[&sslrootcert=file]}
-     * @param passwordFile blank for none
-     * @param dataDir where {@code h2} without a folder lies
-     * @throws IllegalArgumentException when it is none of these, saying what to do
+     * @param journal {@code h2}, {@code h2:<directory>} or {@code postgresql://host[:port]/database?user=name[&sslrootcert=file]}
+     * @param passwordFile the path of the password file, or blank for none
+     * @param dataDir the directory under which the journal is stored if {@code h2} has no directory
+     * @throws IllegalArgumentException if the setting is invalid; the message explains the fix
      */
     static JournalSettings parse(String journal, String passwordFile, Path dataDir) {
         if (journal.equals("h2") || journal.startsWith("h2:")) {
             require(
                     passwordFile.isBlank(),
-                    "is an H2 file, which has no password: leave " + PASSWORD_FIELD + " empty");
+                    "specifies an H2 file, which has no password: leave " + PASSWORD_FIELD + " empty");
             var folder = journal.substring(Math.min(3, journal.length())).strip();
             return new H2(
                     (folder.isEmpty() ? dataDir.resolve("journal") : Path.of(folder))
@@ -87,7 +89,7 @@ public sealed interface JournalSettings {
         }
         require(
                 journal.startsWith("postgresql://"),
-                "is '%s'; it must be h2, h2:<folder> or postgresql://host:port/database?user=name"
+                ("is '%s', but must be h2, h2:<directory> or" + " postgresql://host:port/database?user=name")
                         .formatted(journal));
         return postgreSql(journal, passwordFile.isBlank() ? null : Path.of(passwordFile));
     }
@@ -102,14 +104,13 @@ public sealed interface JournalSettings {
         var options = query(uri);
         require(
                 uri.getUserInfo() == null && !options.containsKey("password"),
-                "must hold no password; write it to a file of mode 600 and name that in "
-                        + PASSWORD_FIELD);
+                "must not contain a password; store the password in a file with" + " mode 600 and specify that file in " + PASSWORD_FIELD);
         var user = options.getOrDefault("user", "");
         options.remove("user");
         var database = uri.getPath() == null ? "" : uri.getPath().replaceFirst("^/", "");
-        require(uri.getHost() != null, "names no host");
-        require(!database.isEmpty(), "names no database after the host");
-        require(!user.isEmpty(), "names no user: append ?user=name");
+        require(uri.getHost() != null, "does not specify a host");
+        require(!database.isEmpty(), "does not specify a database after the host");
+        require(!user.isEmpty(), "does not specify a user: append ?user=name");
         int port = uri.getPort() < 0 ? 5432 : uri.getPort();
         return new PostgreSql(uri.getHost(), port, database, user, options, passwordFile);
     }
@@ -119,7 +120,7 @@ public sealed interface JournalSettings {
         var query = uri.getQuery();
         for (var part : query == null ? new String[0] : query.split("&", -1)) {
             int equals = part.indexOf('=');
-            require(equals > 0, "has '" + part + "' where name=value should stand");
+            require(equals > 0, "has the invalid parameter '" + part + "': expected name=value");
             options.put(part.substring(0, equals), part.substring(equals + 1));
         }
         return options;

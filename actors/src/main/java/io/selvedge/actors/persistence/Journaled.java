@@ -3,7 +3,6 @@
 package io.selvedge.actors.persistence;
 
 /**
- * What lies in the journal as JSON: events and snapshots. The class's name is its manifest, so it
- * is never renamed; fields are only added; a field of a sealed type carries its own type names.
+ * Marks events and snapshots that are stored in the journal as JSON. The class name is the serializer manifest, so a class must never be renamed, and fields may only be added. A field of a sealed type must declare its own JSON type names.
  */
 public interface Journaled {}

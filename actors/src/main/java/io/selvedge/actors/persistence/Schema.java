@@ -9,15 +9,14 @@ import org.flywaydb.core.api.FlywayException;
 import org.flywaydb.core.api.exception.FlywayValidateException;
 
 /**
- * The tables of a journal, as the numbered files beside this class make them: {@code h2/V1__*.sql}
- * and {@code postgresql/V1__*.sql}, of equal meaning. A file that was released never changes, and
- * later ones take no table or column away, so that nodes of an older version run on beside newer
- * ones.
+ * Creates and migrates the journal's tables with the Flyway scripts in this package, such as {@code h2/V1__*.sql} and the equivalent {@code postgresql/V1__*.sql}. A released script must never change, and later scripts must not drop tables or columns, so that old and new releases can run at the same time.
  */
 final class Schema {
     private Schema() {}
 
-    /** Brings the tables to this version's; of several nodes that start at once, one does it. */
+    /**
+     * Migrates the journal's tables to this release's schema. If several nodes start concurrently, only one runs the migration.
+     */
     static void migrate(JournalDataSource connector) throws JournalException {
         try {
             Flyway.configure(Schema.class.getClassLoader())
@@ -28,7 +27,7 @@ final class Schema {
                     .migrate();
         } catch (FlywayValidateException unlike) {
             throw new JournalException(
-                    "%s: the tables of %s are not those of this version: run the one that made them (%s)"
+                    ("%s: the schema of %s does not match this release: run the" + " release that created the tables (%s)")
                             .formatted(JournalSettings.FIELD, connector, oneLine(unlike)),
                     unlike);
         } catch (FlywayException failed) {
@@ -44,9 +43,9 @@ final class Schema {
         }
         return new JournalException(
                 failed.getErrorCode() == CoreErrorCode.NON_EMPTY_SCHEMA_WITHOUT_SCHEMA_HISTORY_TABLE
-                        ? "%s: %s holds other tables: give the journal an empty database"
+                        ? ("%s: %s already contains unrelated tables: use an empty" + " database for the journal")
                                 .formatted(JournalSettings.FIELD, connector)
-                        : "%s: cannot make the tables of %s: %s"
+                        : "%s: failed to create the journal tables in %s: %s"
                                 .formatted(JournalSettings.FIELD, connector, oneLine(failed)),
                 failed);
     }

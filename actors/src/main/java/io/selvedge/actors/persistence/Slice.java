@@ -7,17 +7,17 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One of the {@value #COUNT} parts into which a kind's events are dealt by entity, so that as many
- * projections read them side by side, and each reads all of an entity in order. (Akka's own slices
- * need a journal that knows them; JDBC's knows tags.)
+ * One of the {@value #COUNT} partitions of an entity kind's events, which lets that many projections run in parallel. Events are partitioned by entity, so each entity's events are read in order. Slices are implemented with event tags, because the JDBC journal does not support Akka's native slices.
  */
 public record Slice(int number) {
-    /** Never changed once a journal stands: events keep their tags. */
+    /**
+     * The number of slices per entity kind. It must never change, because journaled events retain their tags.
+     */
     public static final int COUNT = 4;
 
     public Slice {
         if (number < 0 || number >= COUNT) {
-            throw new IllegalArgumentException("slices are numbered from 0 to " + (COUNT - 1));
+            throw new IllegalArgumentException("the slice number must be between 0 and " + (COUNT - 1));
         }
     }
 
@@ -29,7 +29,9 @@ public record Slice(int number) {
         return IntStream.range(0, COUNT).mapToObj(Slice::new).toList();
     }
 
-    /** The tag of a kind's events in this slice, like {@code Node-3}. */
+    /**
+     * Returns the event tag for an entity kind in this slice, such as {@code Node-3}.
+     */
     public String tag(String kind) {
         return kind + "-" + number;
     }

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The authority's journal: an H2 file or a PostgreSQL database, its schema, and who may use it.
- * Only cloud nodes load these classes. {@link io.selvedge.actors.persistence.Journal} is the way
- * in.
+ * The database of the authority's event journal (an H2 file or PostgreSQL), including its schema and locking. Only cloud nodes load these classes. Start with {@link io.selvedge.actors.persistence.Journal}.
  */
 @NullMarked
 package io.selvedge.actors.persistence;

@@ -21,12 +21,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an entity publishes at once: what does not stand already in the current epoch. What is new
- * in its scope shares one publication number; a roster follows, and lists what was published or
- * kept. What was published before and is neither any more is dead by that roster.
+ * Builds one batch of signed records for an entity, skipping records that are already published unchanged in the current epoch.
  *
- * <p>Signing is deterministic (RFC 8032), so an edition is a function of what stands and what is
- * wanted, and the same again signs the same bytes.
+ * <p>New records in the entity's scope share one publication number. They are followed by a roster, which lists the live records of the scope. An earlier record that the roster omits is deleted.
+ *
+ * <p>Signing is deterministic (RFC 8032), so the same published state and desired state always produce the same bytes.
  */
 public final class Publication {
     static final String KEY = "key:";
@@ -48,7 +47,9 @@ public final class Publication {
         this.scope = scope;
     }
 
-    /** Publishes what lives. */
+    /**
+     * Publishes a record in the entity's own scope and lists it in the roster as live.
+     */
     public void publish(Subject subject, Payload payload) {
         bury(subject, payload);
         if (published.record(payload.type(), subject) != null) {
@@ -56,7 +57,9 @@ public final class Publication {
         }
     }
 
-    /** Says a last word, for those who know no rosters: no roster keeps it alive. */
+    /**
+     * Publishes a record without listing it in the roster. This serves as a tombstone for readers that do not use rosters.
+     */
     public void bury(Subject subject, Payload payload) {
         if (!stands(subject, payload)) {
             if (stamp == 0) {
@@ -66,7 +69,9 @@ public final class Publication {
         }
     }
 
-    /** The same in a scope that others may write in, too. */
+    /**
+     * Publishes a record in the given scope, which may be shared with other entities. Only a record in the entity's own scope is listed in the roster.
+     */
     public void publish(Scope where, Subject subject, Payload payload) {
         if (where.equals(scope)) {
             publish(subject, payload);
@@ -75,7 +80,9 @@ public final class Publication {
         }
     }
 
-    /** In a scope of many no roster speaks of it: it stays until something else is said. */
+    /**
+     * Publishes a record in the given scope without listing it in a roster. In a shared scope, the record remains until a newer version replaces it.
+     */
     public void bury(Scope where, Subject subject, Payload payload) {
         var standing = published.record(payload.type(), subject);
         if (where.equals(scope)) {
@@ -87,7 +94,9 @@ public final class Publication {
         }
     }
 
-    /** Revokes a key: no roster speaks of revocations, and nothing ends them. */
+    /**
+     * Publishes the revocation of a key. Revocations are permanent and are not listed in any roster.
+     */
     public void revoke(Revocation word) {
         if (!published.isRevoked(word.revoked())) {
             var subject = new Subject(cluster, KEY + word.revoked().hex());
@@ -95,7 +104,9 @@ public final class Publication {
         }
     }
 
-    /** All that is due, the roster last; nothing while the journal is behind the fabric. */
+    /**
+     * Returns the newly signed records, with the roster last. Returns nothing while a restored journal is older than the records in the fabric.
+     */
     public List<SignedRecord> records() {
         if (published.isBehind()) {
             return List.of();
@@ -104,7 +115,9 @@ public final class Publication {
         return List.copyOf(records);
     }
 
-    /** What could not be published; what stood before stands on. */
+    /**
+     * Returns an error message for each record that could not be signed. The previous version of such a record remains in effect.
+     */
     public List<String> problems() {
         return List.copyOf(problems);
     }
@@ -123,7 +136,9 @@ public final class Publication {
         }
     }
 
-    /** The slices of the roster that stands, as many as there are. */
+    /**
+     * Returns the slices of the currently published roster.
+     */
     private List<Roster> standing() {
         var slices = new ArrayList<Roster>();
         int count = 1;
@@ -182,7 +197,7 @@ public final class Publication {
             published = published.with(record);
         } catch (IllegalArgumentException refused) {
             problems.add(
-                    "%s of %s is not published: %s"
+                    "failed to publish record %s of %s: %s"
                             .formatted(payload.type(), subject, refused.getMessage()));
         }
     }

@@ -20,25 +20,28 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * What one entity has published: the record that stands in each of its slots. Immutable.
+ * The records that one entity has published, with the latest version for each slot. Immutable. The component names are stored in journal snapshots.
  *
- * @param epoch of what is published next
- * @param sequence the highest one used, counted over all slots of the entity
- * @param found the highest epoch of records that others held and this journal did not know: it was
- *     restored from a backup, and nothing is published before the authority's epoch is higher
- * @param records by type and subject
+ * @param epoch the epoch of the next record to publish
+ * @param sequence the highest sequence number used in any slot of the entity
+ * @param found the highest epoch of any record that was recovered from the fabric after a journal restore; nothing is published until the authority's epoch is higher
+ * @param records the latest records, keyed by type and subject
  */
 public record PublicationState(
         long epoch, long sequence, long found, PSortedMap<String, SignedRecord> records) {
     public static final PublicationState EMPTY = new PublicationState(0, 0, 0, TreePMap.empty());
 
-    /** Whether versions may be in use that this journal knows nothing of. */
+    /**
+     * Returns whether the fabric may contain record versions that this journal does not know. If so, the entity must not publish until a higher epoch starts.
+     */
     @JsonIgnore
     public boolean isBehind() {
         return found >= epoch;
     }
 
-    /** Whether who wants something knows all that was published, here or elsewhere. */
+    /**
+     * Returns whether a command with the given intent version may be accepted. Its epoch must be at least the current epoch, and higher than the epoch of any recovered record.
+     */
     public boolean heeds(IntentVersion mandate) {
         return mandate.epoch() > found && mandate.epoch() >= epoch;
     }
@@ -47,24 +50,30 @@ public record PublicationState(
         return new PublicationState(Math.max(epoch, next), sequence, found, records);
     }
 
-    /** After publishing a record; a version that is not higher is a corrupt journal. */
+    /**
+     * Returns the state after publishing a record. Throws an exception if the record's version does not follow the last version in this epoch, which indicates a corrupt journal.
+     */
     public PublicationState with(SignedRecord record) {
         var version = record.version();
         if (version.epoch() != epoch || version.sequence() <= sequence) {
             throw new IllegalArgumentException(
-                    "not above %d.%d: %s".formatted(epoch, sequence, record));
+                    ("corrupt journal: record version does not follow %d.%d in the" + " same epoch: %s").formatted(epoch, sequence, record));
         }
         return new PublicationState(
                 epoch, version.sequence(), found, records.plus(key(record), record));
     }
 
-    /** Whether a record that others hold is one that this journal lost. */
+    /**
+     * Returns whether a record from the fabric is missing from this journal or is newer than the journaled version.
+     */
     public boolean lacks(SignedRecord record) {
         var known = records.get(key(record));
         return known == null || known.version().compareTo(record.version()) < 0;
     }
 
-    /** After others gave a record back that this journal had lost. */
+    /**
+     * Returns the state after recovering a record that the journal had lost.
+     */
     public PublicationState recovered(SignedRecord record) {
         var version = record.version();
         return new PublicationState(
@@ -78,7 +87,9 @@ public record PublicationState(
         return records.get(key(type, subject));
     }
 
-    /** What stands in a slot, also when an earlier epoch said it. */
+    /**
+     * Returns the payload of the latest record in a slot, even if it is from an earlier epoch, or null if there is none.
+     */
     public @Nullable Payload payload(RecordType type, Subject subject) {
         return Optional.ofNullable(record(type, subject))
                 .flatMap(SignedRecord::statement)
@@ -87,7 +98,7 @@ public record PublicationState(
     }
 
     /**
-     * Whether a record of the entity's own scope is not dead by its roster, which has one slice.
+     * Returns whether a record in the entity's own scope is live, which means that the roster has not deleted it. The roster must have only one slice.
      */
     public boolean lives(SignedRecord record) {
         var roster = new Subject(record.header().subject().cluster(), Publication.ROSTER);
@@ -97,7 +108,9 @@ public record PublicationState(
                         .contains(Rosters.hash(record.header().type(), record.header().subject()));
     }
 
-    /** Whether this entity revoked a key. */
+    /**
+     * Returns whether this entity has published a revocation of the given key.
+     */
     public boolean isRevoked(RecordKey key) {
         return records.values().stream()
                 .anyMatch(record ->
@@ -108,7 +121,9 @@ public record PublicationState(
                                         .equals(Publication.KEY + key.hex()));
     }
 
-    /** The highest publication of a scope; 0 when it has none. */
+    /**
+     * Returns the highest publication number in a scope, or 0 if nothing was published in the scope.
+     */
     long publication(Scope scope) {
         long highest = 0;
         for (var record : records.values()) {

@@ -14,14 +14,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What an entity does about records of its own that it does not know: its journal was restored from
- * a backup. It takes them back, says so to its Cluster, and publishes nothing before the authority
- * has an epoch above theirs.
+ * Recovers an entity's own records that exist in the fabric but are missing from a journal that was restored from a backup. The entity journals these records, notifies the Fabric entity, and publishes nothing until the authority has started a higher epoch.
  */
 public final class Recovery {
     private Recovery() {}
 
-    /** Those that the journal lost, of the authority's own key, each above the one before. */
+    /**
+     * Returns the found records that were signed by the authority and are missing from the journal. Records for the same slot are in ascending version order.
+     */
     public static List<SignedRecord> lacking(
             RecordKey authority, PublicationState published, Collection<SignedRecord> found) {
         var lacking = new ArrayList<SignedRecord>();
@@ -35,7 +35,9 @@ public final class Recovery {
         return lacking;
     }
 
-    /** What the Cluster must hear, until there is an epoch above what was found. */
+    /**
+     * Returns the command that notifies the Fabric entity of recovered records, or empty once the entity's epoch is higher than the epoch of those records.
+     */
     public static Optional<CommandEnvelope> behind(
             String cluster, EntityId entity, PublicationState published) {
         return published.found() > 0 && published.isBehind()
@@ -45,7 +47,9 @@ public final class Recovery {
                 : Optional.empty();
     }
 
-    /** Above what was found. */
+    /**
+     * Returns an upper bound for the versions of the recovered records.
+     */
     public static Version version(PublicationState published) {
         return new Version(published.found(), published.sequence());
     }

@@ -15,25 +15,27 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Which entity writes a slot. All entities sign with one key, so this is what keeps two of them
- * from giving two payloads one version: whatever has a scope of its own (a node, a Community)
- * writes all that is in that scope, its roster too; a service writes what is about it; a node also
- * writes, in the fabric's scope, the revocations of keys that it alone was ever granted; the rest
- * of that scope is the Cluster's.
+ * Maps each record slot to the one entity that may write it. All entities sign with the same key, so this mapping prevents two entities from publishing different payloads with the same version.
+ *
+ * <p>A node or Community writes every record in its own scope, including the roster. A service writes the records about that service. A node also writes the revocations of its own keys in the fabric scope. The Fabric entity writes all other records in the fabric scope.
  */
 public final class SlotOwners {
     private final String cluster;
     private final Function<RecordKey, Optional<Subject>> holders;
 
     /**
-     * @param holders the node that was granted a key, ever
+     * Creates a mapping that assigns each revocation to the node that owned the revoked key.
+     *
+     * @param holders returns the node that a key was ever granted to, if any
      */
     public SlotOwners(String cluster, Function<RecordKey, Optional<Subject>> holders) {
         this.cluster = cluster;
         this.holders = holders;
     }
 
-    /** To an authority that lost all it knew, no key is anybody's. */
+    /**
+     * Creates a mapping for an authority that lost its journal and therefore knows no key owners. All revocations are assigned to the Fabric entity.
+     */
     public SlotOwners(String cluster) {
         this(cluster, _ -> Optional.empty());
     }
@@ -55,7 +57,9 @@ public final class SlotOwners {
         };
     }
 
-    /** The key that a slot is there to revoke. */
+    /**
+     * Returns the key that a revocation slot revokes, or empty for any other slot.
+     */
     public static Optional<RecordKey> revoked(Slot slot) {
         String uid = slot.subject().uid();
         return slot.type().equals(RecordType.REVOCATION) && uid.startsWith(Publication.KEY)

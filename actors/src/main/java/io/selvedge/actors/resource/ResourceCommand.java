@@ -10,7 +10,9 @@ import io.selvedge.model.ServiceSpec;
 import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 
-/** What the entity of a named record is asked. */
+/**
+ * A command for the entity of a Community or service.
+ */
 public sealed interface ResourceCommand extends EntityCommand {
     /** It is wanted so. */
     record Declare(IntentVersion mandate, Payload wanted) implements ResourceCommand {
@@ -29,7 +31,9 @@ public sealed interface ResourceCommand extends EntityCommand {
     /** It is wanted no more. */
     record Remove(EntityKind kind, IntentVersion mandate) implements ResourceCommand {}
 
-    /** The fabric holds records of this entity. */
+    /**
+     * Delivers the entity's own records that were found in the fabric, so that it can recover any that its journal lost.
+     */
     record Found(EntityKind kind, List<SignedRecord> records) implements ResourceCommand {
         public Found {
             records = List.copyOf(records);

@@ -107,7 +107,9 @@ public abstract sealed class ResourceEntity
         };
     }
 
-    /** A loss, until the authority has another epoch for it. */
+    /**
+     * Returns the notification to the Fabric entity that the journal lost records, until the authority has started a higher epoch.
+     */
     @Override
     public List<CommandEnvelope> outstanding(ResourceState state) {
         return Recovery.behind(cluster, new EntityId(kind, name), state.published()).stream()
@@ -136,7 +138,9 @@ public abstract sealed class ResourceEntity
                 && since.epoch() == mandate.epoch();
     }
 
-    /** One that never was needs no removal, but one that was found does. */
+    /**
+     * Returns whether a removal must be journaled. A resource that was never declared needs no removal, unless records of it were recovered from the fabric.
+     */
     private static boolean isToBeRemoved(ResourceState state, IntentVersion mandate) {
         return switch (state) {
             case Unknown(var published) -> !published.records().isEmpty();

@@ -9,8 +9,7 @@ import io.selvedge.model.Payload;
 import io.selvedge.replication.record.SignedRecord;
 
 /**
- * What the entity of a named record decided, once and for ever. Cases and fields are only ever
- * added.
+ * A journaled event of a Community or service entity. Class and field names are stored in the journal, so subtypes and fields may be added but never renamed or removed.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
 @JsonSubTypes({
@@ -20,15 +19,21 @@ import io.selvedge.replication.record.SignedRecord;
     @JsonSubTypes.Type(name = "published", value = ResourceEvent.Published.class)
 })
 public sealed interface ResourceEvent {
-    /** It is wanted so, and was not before. */
+    /**
+     * The Community or service was declared, or its desired state changed.
+     */
     record Declared(IntentVersion mandate, Payload wanted) implements ResourceEvent {}
 
     /** It is wanted no more. */
     record Removed(IntentVersion mandate) implements ResourceEvent {}
 
-    /** The fabric gave a record back that a restored journal had lost. */
+    /**
+     * A record that was missing from a restored journal was recovered from the fabric.
+     */
     record Recovered(SignedRecord record) implements ResourceEvent {}
 
-    /** The record stands in the fabric from now on. */
+    /**
+     * The entity signed a record and published it to the fabric.
+     */
     record Published(SignedRecord record) implements ResourceEvent {}
 }

@@ -9,7 +9,9 @@ import io.selvedge.actors.entity.IntentVersion;
 import io.selvedge.actors.publication.PublicationState;
 import io.selvedge.model.Payload;
 
-/** What the entity of a named record knows. Immutable. */
+/**
+ * The immutable state of a Community or service entity. Class and field names are stored in snapshots.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "state")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "unknown", value = ResourceState.Unknown.class),
@@ -23,7 +25,9 @@ public sealed interface ResourceState {
 
     ResourceState with(PublicationState published);
 
-    /** Nobody declared it yet, though records of it may have been found. */
+    /**
+     * The state of a resource that has never been declared, although records of it may have been recovered.
+     */
     record Unknown(@JsonProperty("stand") PublicationState published) implements ResourceState {
         @Override
         public IntentVersion mandate() {
@@ -48,7 +52,9 @@ public sealed interface ResourceState {
         }
     }
 
-    /** Since it was wanted no more. */
+    /**
+     * The state of a resource that has been removed from the fabric.
+     */
     record Removed(IntentVersion mandate, @JsonProperty("stand") PublicationState published)
             implements ResourceState {
         @Override

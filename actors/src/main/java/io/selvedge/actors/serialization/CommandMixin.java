@@ -10,8 +10,7 @@ import io.selvedge.actors.command.TunnelCommand;
 import io.selvedge.actors.resource.ResourceCommand;
 
 /**
- * How commands are named where any of them may stand. A name keeps its meaning: {@code
- * cluster.intend} was an intent with all of its nodes, which older versions still take it for.
+ * Defines the JSON type names of entity commands. A name must never be reused with a different meaning. For example, older releases still interpret {@code cluster.intend} as a complete intent with all of its nodes.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "command")
 @JsonSubTypes({

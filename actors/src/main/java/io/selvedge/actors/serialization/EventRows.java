@@ -20,7 +20,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.TreeSet;
 
-/** Events of entities as rows of a journal, as the entities' shell would write them, and back. */
+/**
+ * Converts entity events to and from journal rows, in the same format that the entities' actors write.
+ */
 public final class EventRows {
     private final Serialization serialization;
 
@@ -28,7 +30,9 @@ public final class EventRows {
         this.serialization = SerializationExtension.get(system);
     }
 
-    /** For an actor system that does nothing but write events down. */
+    /**
+     * Returns the configuration of a local actor system that is used only to serialize events.
+     */
     public static Config settings() {
         return ConfigFactory.parseString("akka.actor.provider = local, akka.loglevel = WARNING")
                 .withFallback(JournalModule.settings())
@@ -36,7 +40,9 @@ public final class EventRows {
                 .resolve();
     }
 
-    /** The rows of a journal that holds nothing else. */
+    /**
+     * Converts an event history to the rows of a new journal, numbering each entity's events from 1.
+     */
     public List<Row> rows(List<Journaled> history, Instant at, String writer) {
         var numbers = new HashMap<EntityId, Long>();
         var rows = new ArrayList<Row>();
@@ -46,7 +52,9 @@ public final class EventRows {
         return rows;
     }
 
-    /** An event of an entity, which has the number. */
+    /**
+     * Converts one event to a journal row with the given sequence number.
+     */
     Row row(Journaled journaled, long number, Instant at, String writer) {
         var entity = journaled.entity();
         return new Row.Event(
@@ -61,7 +69,9 @@ public final class EventRows {
                 null);
     }
 
-    /** The event that a row of an entity holds. */
+    /**
+     * Deserializes the entity event in a journal row.
+     */
     public Journaled journaled(Row.Event row) {
         var content = row.content();
         var event =

@@ -41,9 +41,7 @@ import java.util.Locale;
 import java.util.function.Function;
 
 /**
- * Jackson's view of the model: addresses, CIDRs, subjects, versions and keys are text, as they are
- * everywhere else; a signed record is its bytes, with what it says beside them for people to read.
- * Name it in {@code akka.serialization.jackson.jackson-modules}, as {@code entities.conf} does.
+ * The Jackson module for the authority's journal. Addresses, CIDRs, subjects, versions and keys are written in their usual text forms. A signed record is written as its bytes, plus a human-readable description. {@code entities.conf} registers this module in {@code akka.serialization.jackson.jackson-modules}.
  */
 public final class JournalModule extends SimpleModule {
     public JournalModule() {
@@ -64,7 +62,9 @@ public final class JournalModule extends SimpleModule {
         addDeserializer(Payload.class, new PayloadMixin.Reader());
     }
 
-    /** What an actor system needs beside its own settings to write entities down. */
+    /**
+     * Returns the Akka configuration that an actor system needs to serialize the events and states of entities.
+     */
     public static Config settings() {
         return ConfigFactory.parseResources("entities.conf")
                 .withFallback(ManifestMigration.settings())

@@ -15,9 +15,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What the events and states are called now that journals hold under a former name: a manifest is
- * the name of a class, as it was when the row was written. Whoever renames one of these families
- * adds a line, which stays for ever.
+ * Maps the old class names of events and states in existing journals to their current classes. A serializer manifest is the class name at the time the row was written. If you rename or move an event or state interface, add an entry here, and never remove an entry.
  */
 public final class ManifestMigration extends JacksonMigration {
     private static final Map<String, Class<?>> FAMILIES =
@@ -31,7 +29,9 @@ public final class ManifestMigration extends JacksonMigration {
                     "io.selvedge.actors.named.NamedEvent", ResourceEvent.class,
                     "io.selvedge.actors.named.NamedState", ResourceState.class);
 
-    /** What has Akka ask here for each former name. */
+    /**
+     * Returns the Akka configuration that registers this migration for each old class name.
+     */
     static Config settings() {
         var names = new HashMap<String, String>();
         FAMILIES.forEach((former, family) -> {
@@ -42,10 +42,12 @@ public final class ManifestMigration extends JacksonMigration {
         return ConfigFactory.empty()
                 .withValue(
                         "akka.serialization.jackson.migrations",
-                        ConfigValueFactory.fromMap(names, "former names"));
+                        ConfigValueFactory.fromMap(names, "old serializer manifests"));
     }
 
-    /** Above that of a manifest that names none. */
+    /**
+     * Returns a version that is higher than the implicit version 1 of an unversioned manifest, so that Akka applies this migration.
+     */
     @Override
     public int currentVersion() {
         return 2;
@@ -56,7 +58,7 @@ public final class ManifestMigration extends JacksonMigration {
         int nested = former.indexOf('$');
         var family = FAMILIES.get(former.substring(0, nested));
         if (family == null) {
-            throw new IllegalArgumentException(former + " is nothing's former name");
+            throw new IllegalArgumentException("no migration is defined for serializer manifest " + former);
         }
         return family.getName() + former.substring(nested);
     }

@@ -15,12 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A backup, and behind it the epoch that its restoration begins. Without that, what was being
- * decided when the backup was taken would be decided now, before the fabric has told what came of
- * it.
+ * Passes through the rows of a backup and appends an event that starts a new authority epoch. Without the new epoch, commands that were in progress during the backup would be handled again before their original results have been recovered from the fabric.
  */
 public final class NewEpoch implements Rows {
-    /** How manifests end of what begins an epoch, also when the family had another name. */
+    /**
+     * The manifest suffixes of the events that start an epoch. Suffixes also match manifests that use an old name of the event interface.
+     */
     private static final List<String> BEGINNINGS =
             Stream.of(FabricEvent.Created.class, FabricEvent.EpochBegun.class)
                     .map(event -> "$" + event.getSimpleName())

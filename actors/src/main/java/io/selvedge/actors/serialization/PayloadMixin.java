@@ -19,8 +19,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How the payload of a named record is written: the name of its field says which it is, as {@code
- * "community": {...}}. Names are only ever added; {@link WantedMixin} lists them for reading.
+ * Serializes the payload of a Community or service under a field name that identifies its type, such as {@code "community": {...}}. Field names may be added but never changed. {@link WantedMixin} lists them for deserialization.
  */
 final class PayloadMixin {
     static final String COMMUNITY = "community";
@@ -31,7 +30,9 @@ final class PayloadMixin {
 
     private PayloadMixin() {}
 
-    /** Reads the payload that the name of the field stands for. */
+    /**
+     * Deserializes a payload as the type that its field name identifies.
+     */
     static final class Reader extends StdDeserializer<Payload> {
         Reader() {
             super(Payload.class);
@@ -43,12 +44,14 @@ final class PayloadMixin {
             var name = parser.currentName();
             var type = name == null ? null : TYPES.get(name);
             return type == null
-                    ? context.reportInputMismatch(this, "no payload is called %s", name)
+                    ? context.reportInputMismatch(this, "unknown payload field name %s", name)
                     : context.readValue(parser, type);
         }
     }
 
-    /** Has each property that may be any payload written under the name of the one it is. */
+    /**
+     * Configures Jackson to write each payload property under the field name of its actual type.
+     */
     static final class Modifier extends BeanSerializerModifier {
         @Override
         public List<BeanPropertyWriter> changeProperties(
@@ -82,7 +85,7 @@ final class PayloadMixin {
                     .map(Map.Entry::getKey)
                     .findFirst()
                     .orElseThrow(
-                            () -> new IllegalArgumentException("no name for journals: " + payload));
+                            () -> new IllegalArgumentException("no journal field name is defined for payload " + payload));
         }
     }
 }

@@ -8,7 +8,9 @@ import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.fabric.KeyHolders;
 import io.selvedge.actors.fabric.NodeDirectory;
 
-/** How questions are named between cloud nodes. */
+/**
+ * Defines the JSON type names of the entity queries that cloud nodes exchange.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "query")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "standing", value = PublishedRecords.From.class),

@@ -8,7 +8,9 @@ import io.selvedge.actors.entity.PublishedRecords;
 import io.selvedge.actors.fabric.KeyHolders;
 import io.selvedge.actors.fabric.NodeDirectory;
 
-/** How answers are named between cloud nodes. */
+/**
+ * Defines the JSON type names of the query results that cloud nodes exchange.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "result")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "standing", value = PublishedRecords.class),

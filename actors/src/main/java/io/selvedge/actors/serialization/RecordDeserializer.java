@@ -12,7 +12,9 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.wire.MalformedRecord;
 import java.io.IOException;
 
-/** The record that a journal's bytes are; nothing beside them counts. */
+/**
+ * Deserializes a signed record from its {@code bytes} field and ignores the human-readable fields.
+ */
 final class RecordDeserializer extends StdDeserializer<SignedRecord> {
     RecordDeserializer() {
         super(SignedRecord.class);
@@ -27,7 +29,7 @@ final class RecordDeserializer extends StdDeserializer<SignedRecord> {
                 case TextNode hex -> SignedRecord.parse(Bytes.ofHex(hex.textValue()));
                 case BinaryNode binary -> SignedRecord.parse(Bytes.of(binary.binaryValue()));
                 case null, default ->
-                        context.reportInputMismatch(this, "a record without its bytes");
+                        context.reportInputMismatch(this, "signed record has no 'bytes' field");
             };
         } catch (MalformedRecord malformed) {
             return context.reportInputMismatch(this, "%s", malformed.getMessage());

@@ -9,8 +9,7 @@ import io.selvedge.replication.record.SignedRecord;
 import java.io.IOException;
 
 /**
- * A signed record: its bytes, and in what people can read also what it says. The bytes alone are
- * read again.
+ * Serializes a signed record as its bytes. Text formats also get a human-readable description, which is ignored when the record is read.
  */
 final class RecordSerializer extends StdSerializer<SignedRecord> {
     RecordSerializer() {

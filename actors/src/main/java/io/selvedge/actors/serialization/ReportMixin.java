@@ -6,7 +6,9 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.model.Report;
 
-/** How reports are named in events. Names are only ever added. */
+/**
+ * Defines the JSON type names of node reports in journaled events. Names may be added but never changed.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "report")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "started", value = Report.Started.class),

@@ -8,10 +8,14 @@ import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.SortedMap;
 
-/** What the first services did not have is only in the events of those that do. */
+/**
+ * A Jackson mix-in that omits the optional fields of a service from events unless they are set.
+ */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 interface ServiceMixin {
-    /** Of a pod, whose events are many: only what is said. */
+    /**
+     * A Jackson mix-in that omits the empty attributes of a pod, because pods appear in many events.
+     */
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     interface OfTraits {
         @JsonSetter(nulls = Nulls.AS_EMPTY)

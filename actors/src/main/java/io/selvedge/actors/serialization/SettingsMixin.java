@@ -4,6 +4,8 @@ package io.selvedge.actors.serialization;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 
-/** What a manifest does not set is not in events either. */
+/**
+ * A Jackson mix-in that omits Fabric settings from events unless the manifest sets them.
+ */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 interface SettingsMixin {}

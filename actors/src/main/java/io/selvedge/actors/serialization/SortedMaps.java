@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
-/** Reads the persistent maps of states, as any sorted map is read. */
+/**
+ * Deserializes the persistent sorted maps in entity states by reading an ordinary sorted map and converting it.
+ */
 final class SortedMaps extends Deserializers.Base {
     @Override
     public @Nullable JsonDeserializer<?> findMapDeserializer(

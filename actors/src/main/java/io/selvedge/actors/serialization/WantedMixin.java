@@ -5,7 +5,9 @@ package io.selvedge.actors.serialization;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import io.selvedge.model.Payload;
 
-/** Under which names journals have what is wanted of a named record. */
+/**
+ * A Jackson mix-in that lists the field names under which journals store the desired payload of a Community or service.
+ */
 interface WantedMixin {
     @JsonAlias({PayloadMixin.COMMUNITY, PayloadMixin.SERVICE})
     Payload wanted();

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * How events, states and commands of entities are written down: JSON that people can read. {@link
- * io.selvedge.actors.serialization.JournalModule} is the way in.
+ * Serializes the events, states and commands of entities as human-readable JSON. Start with {@link io.selvedge.actors.serialization.JournalModule}.
  */
 @NullMarked
 package io.selvedge.actors.serialization;

@@ -2,5 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.actors.sharding;
 
-/** What entities on different cloud nodes tell each other: commands and replies, sealed. */
+/**
+ * Marks the commands and replies that entities exchange between cloud nodes. These messages are authenticated with an HMAC.
+ */
 public interface HmacMessage {}

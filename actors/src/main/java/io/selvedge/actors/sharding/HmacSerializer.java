@@ -15,12 +15,12 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Writes what is {@link HmacMessage} as CBOR under an HMAC-SHA256 (RFC 2104), whose key cloud nodes
- * alone can have. Edges are members of the same cluster, and with its certificates could tell an
- * entity what they like; what has no such seal is dropped before it is read.
+ * Serializes each {@link HmacMessage} as CBOR, authenticated with HMAC-SHA256 (RFC 2104) under a key that only cloud nodes have. Edges are members of the same Akka cluster and could otherwise send arbitrary commands to entities. A message without a valid HMAC is dropped before it is deserialized.
  */
 public final class HmacSerializer extends SerializerWithStringManifest {
-    /** The setting with the key, in hex. */
+    /**
+     * The name of the setting that contains the hex-encoded HMAC key.
+     */
     static final String KEY = "selvedge.sharding.seal-key";
 
     private static final String ALGORITHM = "HmacSHA256";
@@ -29,7 +29,9 @@ public final class HmacSerializer extends SerializerWithStringManifest {
     private final JacksonCborSerializer inner;
     private final SecretKeySpec key;
 
-    /** For Akka, which names the binding. */
+    /**
+     * Creates the serializer. Akka calls this constructor with the name of the serialization binding.
+     */
     public HmacSerializer(ExtendedActorSystem system, String binding) {
         this.inner = new JacksonCborSerializer(system, binding);
         var hex = system.settings().config().getString(KEY);
@@ -58,12 +60,12 @@ public final class HmacSerializer extends SerializerWithStringManifest {
     @Override
     public Object fromBinary(byte[] sealed, String manifest) throws NotSerializableException {
         if (sealed.length < SEAL) {
-            throw new NotSerializableException("a message to an entity without a seal");
+            throw new NotSerializableException("rejected a message to an entity: the HMAC is missing");
         }
         byte[] body = Arrays.copyOfRange(sealed, SEAL, sealed.length);
         byte[] claimed = Arrays.copyOf(sealed, SEAL);
         if (!MessageDigest.isEqual(claimed, seal(manifest, body))) {
-            throw new NotSerializableException("a message to an entity under a wrong seal");
+            throw new NotSerializableException("rejected a message to an entity: the HMAC is invalid");
         }
         return inner.fromBinary(body, manifest);
     }

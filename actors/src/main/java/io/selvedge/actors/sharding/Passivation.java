@@ -15,9 +15,7 @@ import io.selvedge.actors.sharding.ShardedKind.Stay;
 import java.time.Duration;
 
 /**
- * Sees that an entity leaves: asks for it when it has been idle, and ends it when it was told to
- * stop and has not. Akka 2.8.5 itself would wait for ever and hold back what is sent to the entity
- * meanwhile; so would all of the shard when it moves, for a minute.
+ * Passivates an idle entity, and stops an entity by force if it does not stop in time. Akka 2.8.5 would wait indefinitely and buffer the entity's messages in the meantime. During a shard handoff, the whole shard would be blocked for a minute.
  */
 final class Passivation<M> extends BehaviorInterceptor<Object, M> {
     private enum Notice {
@@ -36,10 +34,13 @@ final class Passivation<M> extends BehaviorInterceptor<Object, M> {
         this.shard = shard;
     }
 
-    /** The same entity, as a lodger of a shard. */
+    /**
+     * Wraps the behavior of a sharded entity with idle passivation and a stop timeout.
+     */
     static <M> Behavior<M> of(
             Behavior<M> entity, Stay stay, Duration stopWithin, ActorRef<ShardCommand> shard) {
-        // Its own notices are the only messages that are no M.
+        // The cast is safe because this interceptor consumes the only messages that are not of type
+        // M.
         return Behaviors.intercept(() -> new Passivation<M>(stay, stopWithin, shard), entity)
                 .unsafeCast();
     }
@@ -60,7 +61,7 @@ final class Passivation<M> extends BehaviorInterceptor<Object, M> {
             return Behaviors.same();
         }
         if (message.equals(Notice.OVERDUE)) {
-            context.asJava().getLog().warn("ending an entity that did not stop");
+            context.asJava().getLog().warn("entity did not stop within the timeout; stopping it by force");
             return Behaviors.stopped();
         }
         @SuppressWarnings("unchecked")

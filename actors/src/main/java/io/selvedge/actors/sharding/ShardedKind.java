@@ -9,23 +9,28 @@ import akka.japi.function.Function;
 import java.time.Duration;
 
 /**
- * A kind of entity: {@code Node}, {@code Tunnel} and the like.
+ * The sharding configuration of one entity kind, such as {@code Node} or {@code Tunnel}.
  *
- * <p>The behavior must end when its journal fails, not restart: a restart forgets that the entity
- * was asked to stop.
+ * <p>The behavior must stop instead of restarting if its journal fails, because a restart would discard a pending request to stop.
  */
 public record ShardedKind<M>(
         EntityTypeKey<M> key, Stay stay, Function<EntityContext<M>, Behavior<M>> behavior) {
-    /** How long an entity stays in memory. */
+    /**
+     * The policy for how long a sharded entity remains in memory.
+     */
     public sealed interface Stay {
-        /** For ever, and from the start on: it is remembered, also when nobody asks for it. */
+        /**
+         * The entity remains in memory permanently. Akka remembers it and starts it again even if it receives no message.
+         */
         record Remembered() implements Stay {}
 
-        /** Until nobody has told it anything for so long; the next message brings it back. */
+        /**
+         * The entity is passivated after it has received no message for the given time. The next message starts it again.
+         */
         record While(Duration idle) implements Stay {
             public While {
                 if (!idle.isPositive()) {
-                    throw new IllegalArgumentException("an entity leaves after a time above zero");
+                    throw new IllegalArgumentException("the idle timeout of an entity must be positive");
                 }
             }
         }

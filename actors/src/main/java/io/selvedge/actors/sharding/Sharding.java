@@ -24,12 +24,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The authority's entities on one cloud node: the tenant of its cluster plane. An entity is decided
- * by one node at a time; should two believe that it is theirs, the journal takes each number from
- * one of them and the other's entity ends. Thread-safe.
+ * The Akka cluster component that runs the authority's sharded entities on a cloud node. Each entity runs on one node at a time. If two nodes run the same entity, the journal accepts each sequence number from only one of them, and the other instance stops. Thread-safe.
  */
 public final class Sharding implements ClusterComponent {
-    /** An entity recovers and persists within seconds; this is for one that cannot. */
+    /**
+     * The time that an entity gets to stop before it is stopped by force. A healthy entity recovers and persists within seconds.
+     */
     private static final Duration STOP_WITHIN = Duration.ofSeconds(10);
 
     private final Journal journal;
@@ -39,7 +39,9 @@ public final class Sharding implements ClusterComponent {
     private volatile @Nullable ClusterSharding running;
 
     /**
-     * @param sealKey the same on all cloud nodes, and known to nobody else
+     * Creates the sharding component for the given entity kinds.
+     *
+     * @param sealKey the secret HMAC key for messages between entities, which must be the same on all cloud nodes
      */
     public Sharding(Journal journal, List<ShardedKind<?>> kinds, Bytes sealKey) {
         this(journal, kinds, sealKey, STOP_WITHIN);
@@ -57,7 +59,7 @@ public final class Sharding implements ClusterComponent {
         return journal.settings()
                 .withFallback(
                         ConfigFactory.parseMap(
-                                Map.of(HmacSerializer.KEY, sealKey.hex()), "seal key"))
+                                Map.of(HmacSerializer.KEY, sealKey.hex()), "entity HMAC key"))
                 .withFallback(ConfigFactory.parseResources(Sharding.class, "sharding.conf"))
                 .withFallback(JournalModule.settings());
     }
@@ -91,8 +93,7 @@ public final class Sharding implements ClusterComponent {
     }
 
     /**
-     * The way to an entity from this node, wherever it lives; empty before the cluster plane has
-     * started. It is good for one life of the actor system: ask for it each time.
+     * Returns a reference to an entity on any cloud node, or empty if the Akka cluster has not started. The reference becomes invalid when the actor system restarts, so do not cache it.
      */
     public <M> Optional<EntityRef<M>> entity(ShardedKind<M> kind, String id) {
         return Optional.ofNullable(running).map(sharding -> sharding.entityRefFor(kind.key(), id));

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The shell around the authority's entities: each lives once, on some cloud node, and moves when
- * that node is gone. {@link io.selvedge.actors.sharding.Sharding} is the way in.
+ * Runs the authority's entities with Akka Cluster Sharding. Each entity runs on exactly one cloud node and moves to another if that node fails. Start with {@link io.selvedge.actors.sharding.Sharding}.
  */
 @NullMarked
 package io.selvedge.actors.sharding;

@@ -12,7 +12,9 @@ import io.selvedge.actors.entity.DecisionBuilder;
 import io.selvedge.actors.entity.Entity;
 import io.selvedge.model.Report.Stage;
 
-/** A Tunnel, by its two ends: what each of them reported, each report once and in order. */
+/**
+ * The event-sourced entity that journals the history of the tunnel between two nodes. Each node's reports are journaled exactly once and in order.
+ */
 public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, TunnelState> {
     @Override
     public TunnelState empty() {
@@ -48,7 +50,7 @@ public final class TunnelEntity implements Entity<TunnelCommand, TunnelEvent, Tu
     }
 
     /**
-     * What was planned no more before anybody looked was never told, and leaves nothing to tell.
+     * Returns whether a report must be journaled. A removal is ignored unless the reporting node had previously reported the tunnel.
      */
     private static boolean exists(TunnelState state, TunnelReport said) {
         return said.stage() != Stage.REMOVED || state.isHadBy(said.account().reporter());

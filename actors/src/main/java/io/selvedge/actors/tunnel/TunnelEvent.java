@@ -6,7 +6,9 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.selvedge.actors.command.ReportOrigin;
 
-/** What happened to a tunnel, as one of its ends tells. Cases and fields are only ever added. */
+/**
+ * A journaled change in a tunnel's state, as reported by one of its two nodes. Class and field names are stored in the journal, so subtypes and fields may be added but never renamed or removed.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "event")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "planned", value = TunnelEvent.Planned.class),
@@ -19,29 +21,48 @@ import io.selvedge.actors.command.ReportOrigin;
     @JsonSubTypes.Type(name = "removed", value = TunnelEvent.Removed.class)
 })
 public sealed interface TunnelEvent {
+/**
+     * Returns the reporting node, the cause and the timestamps of the event.
+     */
     ReportOrigin account();
 
-    /** An end plans it. */
+    /**
+     * A node added the tunnel to its desired state.
+     */
     record Planned(ReportOrigin account) implements TunnelEvent {}
 
-    /** It stands, between the two ends. */
+    /**
+     * The tunnel was established directly between its two nodes.
+     */
     record Established(ReportOrigin account) implements TunnelEvent {}
 
-    /** It is carried by a relay. */
+    /**
+     * The tunnel's traffic switched to a relay.
+     */
     record Relayed(ReportOrigin account) implements TunnelEvent {}
 
-    /** It carries nothing. */
+    /**
+     * The tunnel went down, because neither a direct path nor a relay works.
+     */
     record Lost(ReportOrigin account) implements TunnelEvent {}
 
-    /** An end has another address. */
+    /**
+     * The tunnel switched to another path, or one of its nodes changed its address.
+     */
     record Moved(ReportOrigin account) implements TunnelEvent {}
 
-    /** Its keys are new. */
+    /**
+     * The tunnel's IPsec keys were replaced.
+     */
     record Rekeyed(ReportOrigin account) implements TunnelEvent {}
 
-    /** An end would not have it. */
+    /**
+     * One of the two nodes rejected the tunnel.
+     */
     record Refused(ReportOrigin account) implements TunnelEvent {}
 
-    /** An end plans it no more. */
+    /**
+     * A node removed the tunnel from its desired state.
+     */
     record Removed(ReportOrigin account) implements TunnelEvent {}
 }

@@ -12,27 +12,33 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * What a Tunnel knows. Immutable.
+ * The immutable state of a Tunnel entity.
  *
- * @param ends what each end said last; one that never spoke is not there
+ * @param ends the last report from each of the tunnel's nodes; a node that has never reported has no entry
  */
 public record TunnelState(PSortedMap<Subject, TunnelReport> ends) {
     static final TunnelState EMPTY = new TunnelState(TreePMap.empty());
     private static final Set<Stage> UNCARRIED = Set.of(Stage.PLANNED, Stage.REFUSED, Stage.REMOVED);
 
-    /** A node's reports come in order, so what is not later was heard. */
+    /**
+     * Returns whether a report is a duplicate. A node's reports arrive in order, so any report that is not newer than the last one has already been handled.
+     */
     boolean hasHeard(ReportOrigin account) {
         var last = ends.get(account.reporter());
         return last != null && account.report().compareTo(last.account().report()) <= 0;
     }
 
-    /** Whether an end has it: one that never had it, or gave it up, has nothing to give up. */
+    /**
+     * Returns whether a node has reported the tunnel and has not removed it since.
+     */
     boolean isHadBy(Subject end) {
         var last = ends.get(end);
         return last != null && last.stage() != Stage.REMOVED;
     }
 
-    /** Who finds that nothing carries a tunnel does not know whether anything did. */
+    /**
+     * Returns the stage to journal for a report. A restarted node that finds no working path reports the tunnel as planned, because it does not know the earlier state. If the tunnel had worked before, it is journaled as lost.
+     */
     Stage meaning(TunnelReport said) {
         var last = ends.get(said.account().reporter());
         boolean carried = last != null && !UNCARRIED.contains(last.stage());
@@ -41,7 +47,9 @@ public record TunnelState(PSortedMap<Subject, TunnelReport> ends) {
                 : said.stage();
     }
 
-    /** A node that lost its disk has lost its clock, and may date a word before its last one. */
+    /**
+     * Replaces a report's logical time with its arrival time if it is earlier than the node's previous report. This happens if a node loses its disk, and with it the state of its logical clock.
+     */
     ReportOrigin inOrder(ReportOrigin account) {
         var last = ends.get(account.reporter());
         if (last == null || last.account().hlc().compareTo(account.hlc()) <= 0) {

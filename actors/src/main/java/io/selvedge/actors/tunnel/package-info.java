@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The entity Tunnel: the life of a pair of nodes' tunnel, as its two ends report it. {@link
- * io.selvedge.actors.tunnel.TunnelEntity} is the way in. Knows no Akka, clock, I/O or randomness.
+ * The Tunnel entity, which journals the history of the tunnel between two nodes, as reported by both nodes. Start with {@link io.selvedge.actors.tunnel.TunnelEntity}. This package does not use Akka, clocks, I/O or randomness.
  */
 @NullMarked
 package io.selvedge.actors.tunnel;

@@ -10,7 +10,7 @@ import io.selvedge.model.Report.Stage;
 import org.junit.jupiter.api.Test;
 
 /**
- * Where an event stands when a clock was wrong; what an end of a tunnel tells comes an hour later.
+ * Tests how the timestamp of an audit event is corrected when a clock was wrong. In these tests, a tunnel report reaches the authority one hour after the event.
  */
 class AuditEventTest {
     private static final double YEAR = 365 * 24 * 60;
@@ -29,7 +29,7 @@ class AuditEventTest {
         var ahead = new AuditEvent(told.entry().at(hlc(YEAR)), told.standings(), null);
         assertThat(ahead.after(hlc(65)).entry().happened()).isEqualTo(hlc(70));
         assertThat(ahead.after(hlc(75)).entry().happened())
-                .as("where the authority's own clock was set back")
+                .as("after the authority's own clock was set back")
                 .isEqualTo(hlc(75));
     }
 
@@ -40,7 +40,9 @@ class AuditEventTest {
         assertThat(decided.after(hlc(430)).entry().happened()).isEqualTo(hlc(430));
     }
 
-    /** Or a removal that follows would be filed before what it ends. */
+    /**
+     * Otherwise a later removal would be ordered before the declaration that it removes.
+     */
     @Test
     void whatIsToldLateTakesNoDecisionBack() {
         var ahead = past.declared(1, "edge1", "", YEAR);

@@ -30,7 +30,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the projections promise, on either database: each event once, whatever is killed. */
+/**
+ * Checks, for both H2 and PostgreSQL, that the audit projections record each event exactly once, even if database connections or the actor system are killed.
+ */
 abstract class AuditProjectionsContract {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final int ENTITIES = 6;
@@ -42,7 +44,9 @@ abstract class AuditProjectionsContract {
 
     abstract JournalSettings settings(Path folder) throws IOException;
 
-    /** Ends what the database is doing, wherever it is. */
+    /**
+     * Aborts the work of all other database sessions.
+     */
     abstract void killConnections() throws SQLException;
 
     @BeforeEach
@@ -101,7 +105,9 @@ abstract class AuditProjectionsContract {
         assertThat(new JdbcAuditTrail(journal.reads()).statusAt(Past.minute(60))).isEqualTo(before);
     }
 
-    /** As when a cloud node freezes within a commit for longer than the reader waits. */
+    /**
+     * The journal reader skips an event if a cloud node freezes during a commit for longer than the reader waits.
+     */
     @Test
     void anEventThatTheReaderPassedOverIsFetched() throws Exception {
         var node = new EntityId(EntityKind.NODE, "beijing/n1");

@@ -27,8 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * How long answers take among many events: ten thousand in CI, as many as {@code -Daudit.events}
- * says elsewhere (docs/benchmarks.md). A tenth of the nodes and tunnels have most of the past.
+ * Measures the latency of audit queries over a large history: 10,000 events by default, or the number given by {@code -Daudit.events} (see docs/benchmarks.md). Most events belong to one tenth of the tunnels.
  */
 @Tag("slow")
 class AuditScaleTest {
@@ -38,7 +37,9 @@ class AuditScaleTest {
     private static final int BATCH = 5_000;
     private static final int ASKED = 30;
 
-    /** Ten times what is promised: a missing index, not a busy machine. */
+    /**
+     * Ten times the target latency, so that a missing index fails the test but a busy host does not.
+     */
     private static final Duration MEDIAN_MAX = Duration.ofSeconds(3);
 
     @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
@@ -64,7 +65,7 @@ class AuditScaleTest {
             double seconds = (System.nanoTime() - started) / 1e9;
             var trail = new JdbcAuditTrail(journal.reads());
             System.out.printf(
-                    "FIGURE %s: %d events recorded, %.0f a second%n",
+                    "FIGURE %s: %d events recorded, %.0f per second%n",
                     database, EVENTS, EVENTS / seconds);
             assertFast(
                     database + " history of a tunnel", () -> entries(trail, busyTunnel(), 1_000));
@@ -103,7 +104,9 @@ class AuditScaleTest {
         return past.told(one(tunnel), other(tunnel), Stage.PLANNED, 1);
     }
 
-    /** One minute for a thousand events; now and then one of hours ago arrives. */
+    /**
+     * Returns a random tunnel state change. Time advances by one minute per 1,000 events, and about 1 % of the events have an earlier timestamp, as if they had been delayed.
+     */
     private AuditEvent changed(int event) {
         int tunnel = random.nextInt(random.nextInt(10) == 0 ? TUNNELS : TUNNELS / 10);
         var changes = List.of(Stage.RELAYED, Stage.ESTABLISHED, Stage.LOST);
@@ -146,7 +149,7 @@ class AuditScaleTest {
         assertThat(rows).as(what).isPositive();
         Arrays.sort(nanos);
         System.out.printf(
-                "FIGURE %s: median %.1f ms (promise 300), worst %.1f ms, %d rows%n",
+                "FIGURE %s: median %.1f ms (target 300), worst %.1f ms, %d rows%n",
                 what, nanos[ASKED / 2] / 1e6, nanos[ASKED - 1] / 1e6, rows);
         assertThat(Duration.ofNanos(nanos[ASKED / 2])).as(what).isLessThanOrEqualTo(MEDIAN_MAX);
     }

@@ -16,13 +16,17 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What whoever asks relies on, wherever the audit lies. */
+/**
+ * The behaviour that every {@link AuditTrail} implementation must provide, regardless of its storage.
+ */
 abstract class AuditTrailContract {
     final Past past = new Past();
 
     abstract AuditTrail trail();
 
-    /** In a transaction of its own. */
+    /**
+     * Records the events in a separate transaction.
+     */
     abstract void record(List<AuditEvent> happenings) throws Exception;
 
     @Test
@@ -100,7 +104,7 @@ abstract class AuditTrailContract {
         var name = "edge1|edge2";
         assertThat(entries(new Query(null, name, minute(3), minute(9), 0, 100, true))).hasSize(4);
         assertThat(entries(new Query(null, name, null, null, 0, 2, true)))
-                .as("those that happened last")
+                .as("the most recent entries")
                 .extracting(HistoryEntry::event)
                 .containsExactly("rekeyed", "lost");
     }
@@ -125,7 +129,7 @@ abstract class AuditTrailContract {
         assertThat(entries(new Query(null, name, null, null, last, 10, true))).isEmpty();
         record(List.of(past.told(2, 1, Stage.LOST, 1), past.told(1, 2, Stage.MOVED, 12)));
         assertThat(entries(new Query(null, name, null, null, last, 1, true)))
-                .as("the one journaled first, though it happened early")
+                .as("entries are paged in journal order, not by event time")
                 .extracting(HistoryEntry::sequence)
                 .containsExactly(last + 1);
         assertThat(entries(new Query(null, name, null, null, last, 10, true))).hasSize(2);
@@ -144,7 +148,7 @@ abstract class AuditTrailContract {
                 .containsExactly("edge1", "edge2");
         assertThat(early.communities().getFirst().members()).containsExactly("edge1", "edge2");
         var tunnel = early.tunnels().getFirst();
-        assertThat(tunnel.state()).as("as the worse end sees it").isEqualTo(TunnelHealth.RELAYED);
+        assertThat(tunnel.state()).as("the worse of the states that the two ends report").isEqualTo(TunnelHealth.RELAYED);
         assertThat(tunnel.ends())
                 .extracting(FabricStatus.End::state)
                 .containsExactly(TunnelHealth.ESTABLISHED, TunnelHealth.RELAYED);
@@ -175,7 +179,7 @@ abstract class AuditTrailContract {
         assertThat(trail().statusAt(minute(25)).tunnels().getFirst().since()).isEqualTo(minute(5));
         record(List.of(past.found(1, 2, Stage.RELAYED, 30)));
         assertThat(trail().statusAt(minute(35)).tunnels().getFirst().since()).isEqualTo(minute(30));
-        assertThat(entries(Query.of(null, "edge1|edge2"))).as("all is told").hasSize(3);
+        assertThat(entries(Query.of(null, "edge1|edge2"))).as("the history contains every report").hasSize(3);
     }
 
     @Test
@@ -199,10 +203,10 @@ abstract class AuditTrailContract {
         assertThat(trail().history(Query.of(null, "egde1")))
                 .isEqualTo(new Found.Unknown("egde1", List.of("edge1")));
         assertThat(trail().history(Query.of(null, "edge1|egde2")))
-                .as("the end that is no node")
+                .as("the error names the unknown end of the tunnel")
                 .isEqualTo(new Found.Unknown("egde2", List.of("edge2")));
         assertThat(trail().history(Query.of(null, "edge1|edge3")))
-                .as("two that never had a tunnel")
+                .as("two nodes that never had a tunnel")
                 .isEqualTo(new Found.Unknown("edge1|edge3", List.of()));
         assertThat(trail().history(Query.of(EntityKind.SERVICE, "line")))
                 .isInstanceOf(Found.Unknown.class);
@@ -247,7 +251,9 @@ abstract class AuditTrailContract {
         assertThat(FabricTopology.of(trail().statusAt(minute(40))).links()).isEmpty();
     }
 
-    /** Against the model that plays the whole past again. */
+    /**
+     * Compares the result with {@link MemoryAuditTrail}, which replays the whole history.
+     */
     @Test
     void statusIsRightWhateverTheOrderOfArrival() throws Exception {
         for (long seed = 1; seed <= 8; seed++) {
@@ -263,7 +269,7 @@ abstract class AuditTrailContract {
                 int other = (one + 1 + random.nextInt(2)) % 3;
                 var changes = Stage.values();
                 var change = changes[random.nextInt(changes.length)];
-                // Whole minutes: some things happen at once.
+                // Use whole minutes, so that some events have the same timestamp.
                 int minute = 1 + random.nextInt(30);
                 happenings.add(made.told(offset + one, offset + other, change, minute));
             }

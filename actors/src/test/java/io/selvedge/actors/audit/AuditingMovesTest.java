@@ -27,7 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Projections are dealt over cloud nodes, and go on elsewhere when one is gone. */
+/**
+ * Checks that the audit projections are distributed over the cloud nodes and resume on another node when a cloud node fails.
+ */
 @Tag("slow")
 class AuditingMovesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -38,7 +40,7 @@ class AuditingMovesTest {
             akka.cluster.roles = [cloud]
             akka.cluster.downing-provider-class = ""
             akka.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
-            # A node that is gone says no farewell.
+            # Simulate a crash: do not leave the cluster gracefully.
             akka.coordinated-shutdown.run-by-actor-system-terminate = off
             akka.cluster.jmx.enabled = off
             akka.loglevel = ERROR
@@ -93,7 +95,9 @@ class AuditingMovesTest {
                 .count();
     }
 
-    /** Gives how many events: of so many entities that each slice has some. */
+    /**
+     * Journals events for enough entities to cover every projection slice, and returns the number of events.
+     */
     private static long write(ActorTestKit kit) {
         var events = EventExamples.events().filter(each -> each instanceof NodeEvent).toList();
         for (int node = 0; node < ENTITIES; node++) {

@@ -14,8 +14,7 @@ class H2AuditingTest extends AuditProjectionsContract {
     }
 
     /**
-     * Whatever a session does is given up, and rolled back. To end the session itself from another
-     * thread is not safe in H2, and happens to nobody whose database lies in his own process.
+     * Cancels and rolls back the current statement of every other session. The sessions stay open, because closing an H2 session from another thread is unsafe and does not happen to an embedded database.
      */
     @Override
     void killConnections() throws SQLException {

@@ -15,11 +15,15 @@ import java.util.Random;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** A tunnel's ends look each in its own time, by clocks that differ; its history is in order. */
+/**
+ * Checks that the history of a tunnel is in a consistent order, although its two ends poll at different times and have different clocks.
+ */
 class HistoryOrderProperties {
     private static final int LIVES = 3;
 
-    /** In minutes, as all times of a {@link Past}. */
+    /**
+     * One second, expressed in minutes, the time unit of {@link Past}.
+     */
     private static final double SECOND = 1 / 60.0;
 
     private static final List<Stage> CARRYING =
@@ -47,28 +51,30 @@ class HistoryOrderProperties {
         for (int life = 0; life < LIVES; life++) {
             var events = events(entries, life);
             assertThat(events.subList(events.indexOf("removed"), events.size()))
-                    .as("seed %d, life %d", seed, life)
+                    .as("seed %d, lifecycle %d", seed, life)
                     .containsOnly("removed");
         }
         for (int end = 1; end <= 2; end++) {
             var reporter = Past.node(end).toString();
             assertThat(entries)
-                    .as("seed %d: what end %d told, in its order", seed, end)
+                    .as("seed %d: the reports of end %d are in order", seed, end)
                     .filteredOn(entry -> reporter.equals(entry.reporter()))
                     .extracting(HistoryEntry::happened)
                     .isSorted();
         }
     }
 
-    /** A minute of a tunnel as one end sees it, every look up to two seconds late. */
+    /**
+     * Adds the reports of one end for one lifecycle of the tunnel, from planned to removed. Each report is delayed by up to 2 s.
+     */
     private static void tell(
             Past past, List<AuditEvent> told, int end, int life, double clock, Random random) {
         double begin = life + clock;
-        var rule = "life " + life;
+        var rule = "lifecycle " + life;
         told.add(past.told(end, 3 - end, Stage.PLANNED, rule, begin + late(random)));
         double seen = begin + 10 * SECOND;
         for (int look = random.nextInt(4); look >= 0; look--) {
-            // The last of them just before the tunnel ends.
+            // The last poll happens just before the tunnel is removed.
             seen = look == 0 ? begin + 20 * SECOND : seen + 2 * SECOND;
             var stage = CARRYING.get(random.nextInt(CARRYING.size()));
             told.add(past.told(end, 3 - end, stage, rule, seen + late(random)));
@@ -86,7 +92,9 @@ class HistoryOrderProperties {
         return 1.9 * SECOND * random.nextDouble();
     }
 
-    /** They arrive in any order, and are journaled as they arrive. */
+    /**
+     * Assigns sequence numbers in list order, as the journal does in arrival order.
+     */
     private static List<AuditEvent> numbered(List<AuditEvent> told) {
         var numbered = new ArrayList<AuditEvent>();
         for (var each : told) {
@@ -113,7 +121,7 @@ class HistoryOrderProperties {
     private static List<String> events(List<HistoryEntry> entries, int life) {
         return entries.stream()
                 .filter(entry ->
-                        Objects.requireNonNull(entry.cause()).rule().equals("life " + life))
+                        Objects.requireNonNull(entry.cause()).rule().equals("lifecycle " + life))
                 .map(HistoryEntry::event)
                 .toList();
     }

@@ -9,7 +9,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
 
 class IntervalTreeNodeProperties {
-    /** Found where it is looked for, if the moment lies in the interval, and else nowhere. */
+    /**
+     * A lookup finds the interval if and only if the interval contains the requested time.
+     */
     @Property
     void anIntervalIsFoundAtItsMomentsAndNoOthers(
             @ForAll @LongRange(min = 1, max = IntervalTreeNode.LATEST - 1) long begins,

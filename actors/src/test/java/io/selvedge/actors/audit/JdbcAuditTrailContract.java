@@ -12,7 +12,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The tables, on either database. */
+/**
+ * Runs the audit trail contract against the SQL tables of H2 or PostgreSQL.
+ */
 abstract class JdbcAuditTrailContract extends AuditTrailContract {
     @TempDir private Path folder;
     private Journal journal;

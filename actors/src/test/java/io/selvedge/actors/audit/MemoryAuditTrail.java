@@ -17,7 +17,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The audit in memory: the past is played again for each question. Thread-safe. */
+/**
+ * An in-memory audit log that replays all recorded events for each query. Thread-safe.
+ */
 public final class MemoryAuditTrail implements AuditTrail, DisplayNames {
     private final Map<EntityId, List<AuditEvent>> past = new TreeMap<>();
     private final Map<EntityKind, Map<String, Naming>> names = new TreeMap<>();
@@ -36,7 +38,7 @@ public final class MemoryAuditTrail implements AuditTrail, DisplayNames {
                     name(next.entity(), next.name(), next.millis());
                 }
             } else if (next.entry().sequence() > known.size()) {
-                throw new IllegalArgumentException(next.entity() + " lacks an event");
+                throw new IllegalArgumentException("audit history of " + next.entity() + " is missing an event");
             }
         }
     }

@@ -28,7 +28,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Makes up a past: events of entities, numbered as they come. Minutes count from {@link #START}.
+ * Creates audit events for tests and numbers them per entity in creation order. Times are given in minutes after {@link #START}.
  */
 final class Past {
     static final Instant START = Instant.parse("2026-11-22T10:00:00Z");
@@ -83,12 +83,16 @@ final class Past {
                 minute);
     }
 
-    /** What one end of a tunnel tells, an hour later than it was. */
+    /**
+     * Returns a tunnel report from one end. The authority receives the report one hour after the event.
+     */
     AuditEvent told(int reporter, int peer, Stage stage, double minute) {
         return told(reporter, peer, stage, "a rule", minute);
     }
 
-    /** The same, of what a node's process found when it started. */
+    /**
+     * Returns a report of a tunnel state that the node agent found at startup.
+     */
     AuditEvent found(int reporter, int peer, Stage stage, double minute) {
         return told(reporter, peer, stage, Cause.found("a rule"), minute);
     }
@@ -117,7 +121,9 @@ final class Past {
         return happen(tunnelId(reporter, peer), event, minute + 60);
     }
 
-    /** What the authority notes of a node's reports. */
+    /**
+     * Returns the bookkeeping event that records that a node's reports were forwarded to the Tunnel entity.
+     */
     AuditEvent noted(int node, double minute) {
         var upTo = new ReportId(1, ++reports);
         return happen(id(node), new NodeEvent.Told(node(node + 1), upTo), minute);
@@ -128,7 +134,9 @@ final class Past {
         return EventMapper.read(entity, sequence, event, minute(writtenAt), "{}");
     }
 
-    /** An hour of a small fabric: a node comes late, a tunnel falls, a node goes. */
+    /**
+     * Returns one hour of history of a small fabric, in which a tunnel is lost, a node is added late and another node is removed.
+     */
     List<AuditEvent> hour() {
         return Stream.of(
                         declared(1, "edge1", "plant-a", 0),

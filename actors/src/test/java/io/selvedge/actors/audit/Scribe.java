@@ -17,7 +17,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** Journals whatever events of an entity it is told, as the entity's own actor does. */
+/**
+ * A test actor that writes arbitrary events to the journal with the persistence id and tag of a real entity.
+ */
 final class Scribe extends EventSourcedBehavior<Write, Object, Integer> {
     record Write(List<Object> events, ActorRef<Done> replyTo) {}
 
@@ -32,7 +34,9 @@ final class Scribe extends EventSourcedBehavior<Write, Object, Integer> {
         return new Scribe(entity);
     }
 
-    /** Waits until they are durable. */
+    /**
+     * Writes the events and blocks until they are persisted.
+     */
     static void write(ActorTestKit kit, EntityId entity, List<Object> events) {
         var scribe = kit.spawn(of(entity));
         AskPattern.<Write, Done>ask(

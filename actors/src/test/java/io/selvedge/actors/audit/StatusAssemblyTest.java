@@ -24,7 +24,8 @@ class StatusAssemblyTest {
         tunnel("a", "b");
         tunnel("a", "c");
         tunnel("a", "hub");
-        tunnel("b", "c"); // of a Community that is gone, and they have yet to hear of that
+        tunnel("b", "c"); // left over from a deleted Community; the nodes have not seen the
+                          // deletion yet
         assertThat(assembly.at(Instant.EPOCH).tunnels())
                 .filteredOn(Tunnel::backbone)
                 .extracting(Tunnel::low, Tunnel::high)

@@ -20,8 +20,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an authority decides that is one, given what is wanted: pure, and idempotent once its events
- * evolved the state. Any prefix of the events is a state that the next decision completes.
+ * A reference implementation of the authority that derives all events from the desired state in one pure function. Deciding again after the events were applied yields no further events. If only a prefix of the events was applied, the next decision completes the work.
  */
 public final class Authority {
     private static final int FABRIC_PREFIX_LENGTH = 16;
@@ -30,11 +29,9 @@ public final class Authority {
     private Authority() {}
 
     /**
-     * What is wanted.
-     *
-     * @param registrations keys by node name
-     * @param localRoutes prefixes that the authority's host reaches already; default routes are
-     *     passed over. Only read when the fabric is created
+     * The desired state that the reference authority decides on.
+     * @param registrations the registered keys, by node name
+     * @param localRoutes the prefixes that the authority's host already has routes to. They are only read when the fabric is created, and default routes are ignored.
      */
     public record Wish(
             Intent intent,
@@ -47,9 +44,8 @@ public final class Authority {
     }
 
     /**
-     * The events in the order to persist them, and what an operator should know.
-     *
-     * @param problems sentences that name what is wrong and what to do
+     * The result of one run of the reference authority: the events to persist, in order, and the problems to show to the operator.
+     * @param problems messages that describe each problem and its fix
      */
     public record Decision(List<AuthorityEvent> events, List<String> problems) {
         public Decision {
@@ -87,9 +83,7 @@ public final class Authority {
             return new Decision(
                     List.of(),
                     List.of(
-                            "every /16 of 100.64.0.0/10 overlaps a cluster CIDR, a service CIDR or"
-                                    + " a local route; free one of them for the fabric's own"
-                                    + " addresses"));
+                            "every /16 of 100.64.0.0/10 overlaps a cluster CIDR, a" + " service CIDR or a local route; free one /16 for the" + " fabric addresses"));
         }
         var created =
                 new FabricCreated(
@@ -106,12 +100,12 @@ public final class Authority {
     private static @Nullable String obstacle(Founded state, Intent intent) {
         var fabric = intent.fabric();
         if (!fabric.cluster().equals(state.cluster())) {
-            return "the Fabric is named %s, but this authority publishes for %s; name it so again, or start a new authority with a new state folder"
+            return ("the Fabric is named %s, but this authority publishes for %s; restore" + " the name, or start a new authority with a new state directory")
                     .formatted(fabric.cluster(), state.cluster());
         }
         if (overlapsAny(state.fabricCidr(), fabric.clusterCidrs())
                 || overlapsAny(state.fabricCidr(), fabric.serviceCidrs())) {
-            return "a cluster or service CIDR overlaps %s, where the fabric's own addresses are; give it another range"
+            return ("a cluster or service CIDR overlaps the fabric address range %s; choose" + " a different CIDR")
                     .formatted(state.fabricCidr());
         }
         return null;

@@ -25,8 +25,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state under way: takes events one by one, each at a cost that does not grow with the fabric,
- * and gives the {@link AuthorityState} that they lead to. Owned by one thread.
+ * Builds an {@link AuthorityState} by applying events one at a time, without copying the whole state for each event. Not thread-safe.
  */
 public final class AuthorityDraft {
     private final TreeMap<String, String> uids = new TreeMap<>();
@@ -59,16 +58,19 @@ public final class AuthorityDraft {
         return draft;
     }
 
-    /** Takes an event; one that can not follow is refused, and the draft is of no use then. */
+    /**
+     * Applies an event. The builder must not be used after a failure.
+     * @throws IllegalArgumentException if the event contradicts the current state
+     */
     public void take(AuthorityEvent event) {
         if (founding == null) {
             if (!(event instanceof FabricCreated created)) {
-                throw new IllegalArgumentException("before the fabric was created: " + event);
+                throw new IllegalArgumentException("event precedes the creation of the fabric: " + event);
             }
             founding = created;
             last = new Version(created.epoch(), 0);
         } else if (!fits(event)) {
-            throw new IllegalArgumentException("contradicts what was decided before: " + event);
+            throw new IllegalArgumentException("event contradicts an earlier decision: " + event);
         }
     }
 
@@ -113,13 +115,17 @@ public final class AuthorityDraft {
         return published.get(spot);
     }
 
-    /** The grant that stands for a node, alive or not. */
+    /**
+     * Returns the last grant that was published for the node, whether or not it is still live, or null if there is none.
+     */
     @Nullable NodeGrant grant(Subject node) {
         var spot = new Spot(new Scope.OfNode(node), RecordType.NODE_GRANT, node);
         return published.get(spot) instanceof NodeGrant grant ? grant : null;
     }
 
-    /** The scopes in which anything has a publication. */
+    /**
+     * Returns the scopes that have a publication number.
+     */
     List<Scope> publications() {
         return List.copyOf(publications.keySet());
     }

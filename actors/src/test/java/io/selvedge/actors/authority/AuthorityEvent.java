@@ -9,21 +9,28 @@ import io.selvedge.model.Scope;
 import io.selvedge.model.Subject;
 import io.selvedge.model.Version;
 
-/** What the authority decided, once and for ever. Cases and fields are only ever added. */
+/**
+ * A final decision of the reference authority. Event types and fields may be added, but never removed.
+ */
 public sealed interface AuthorityEvent {
-    /** The fabric began. Its prefix and its epoch were chosen. */
+    /**
+     * The fabric was created with the given epoch and address range.
+     */
     record FabricCreated(String cluster, long epoch, Cidr fabricCidr) implements AuthorityEvent {}
 
-    /** A name got the uid that it keeps, also when its node vanishes and comes back. */
+    /**
+     * A node name was assigned a uid. The name keeps this uid even if the node is removed and added again.
+     */
     record NodeNamed(String name, String uid) implements AuthorityEvent {}
 
-    /** A node got the fabric address that nobody else gets, ever. */
+    /**
+     * A node was assigned a fabric address, which is never assigned to another node.
+     */
     record AddressAllocated(String uid, IpAddress address) implements AuthorityEvent {}
 
     /**
-     * A record was published; a {@link Payload.Revocation} is how a key is revoked.
-     *
-     * @param publication its number in the scope, or 0 when no roster speaks of it
+     * A record was published. Publishing a {@link Payload.Revocation} revokes a key.
+     * @param publication the publication number of the record in its scope, or 0 if rosters do not list the record
      */
     record Published(
             Scope scope, Subject subject, Version version, long publication, Payload payload)

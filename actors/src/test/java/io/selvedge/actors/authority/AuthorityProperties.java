@@ -24,7 +24,9 @@ import java.util.TreeSet;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** What holds over any sequence of wishes; a sequence is drawn from its seed. */
+/**
+ * Checks the invariants of the reference authority over random sequences of desired states.
+ */
 class AuthorityProperties {
     private static final int STEPS = 12;
     private static final RecordKey AUTHORITY = Wishes.keys(99, 0).recordKey();
@@ -99,7 +101,9 @@ class AuthorityProperties {
         }
     }
 
-    /** Rosters alone tell what is wanted no more, also where no revocation arrived. */
+    /**
+     * The rosters alone must show that a record was deleted, even on a node that received no revocation.
+     */
     @Property(tries = 200)
     void whatIsWantedNoMoreIsDead(@ForAll long seed) {
         var random = new Random(seed);

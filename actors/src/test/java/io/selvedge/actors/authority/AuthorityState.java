@@ -19,19 +19,22 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** What the authority decided so far. Immutable. */
+/**
+ * The immutable state of the reference authority, which results from all its decisions so far.
+ */
 public sealed interface AuthorityState {
-    /** Before the first intent. */
+    /**
+     * The state before the first intent has created the fabric.
+     */
     record Unborn() implements AuthorityState {}
 
     /**
-     * Since the fabric was created.
-     *
-     * @param last the version given last; one count for all records of the authority's key
-     * @param uids of every name that was ever seen
-     * @param addresses of every uid that was ever seen
-     * @param published what every place says now
-     * @param publications the highest publication of each scope that has one
+     * The state after the fabric was created.
+     * @param last the most recently assigned version; all records signed with the authority's key share one counter
+     * @param uids the uid of every node name that was ever declared
+     * @param addresses the fabric address of every uid that was ever declared
+     * @param published the current payload of each slot
+     * @param publications the highest publication number of each scope that has one
      */
     record Founded(
             String cluster,
@@ -60,7 +63,9 @@ public sealed interface AuthorityState {
         }
     }
 
-    /** A place for one record of the authority: a slot without its writer. */
+    /**
+     * Identifies one record of the authority by scope, type and subject. This is a record slot without the writer's key.
+     */
     record Spot(Scope scope, RecordType type, Subject subject) implements Comparable<Spot> {
         private static final Comparator<Spot> ORDER =
                 Comparator.comparing(Spot::scope)
@@ -73,12 +78,17 @@ public sealed interface AuthorityState {
         }
     }
 
-    /** The state after an event. An event that can not follow is a corrupt journal. */
+    /**
+     * Returns the state after the event.
+     * @throws IllegalArgumentException if the event contradicts this state, which indicates a corrupt journal
+     */
     default AuthorityState evolve(AuthorityEvent event) {
         return evolve(List.of(event));
     }
 
-    /** The state after events in their order, for the price of one copy. */
+    /**
+     * Returns the state after applying the events in order. The state is copied once for all events.
+     */
     default AuthorityState evolve(List<? extends AuthorityEvent> events) {
         var draft = AuthorityDraft.of(this);
         events.forEach(draft::take);

@@ -107,7 +107,7 @@ class AuthorityTest {
         assertThat(said.getFirst())
                 .isEqualTo(
                         new Revocation(
-                                Wishes.keys(2, 0).recordKey(), "node node2 is no longer wanted"));
+                                Wishes.keys(2, 0).recordKey(), "node node2 is no longer declared"));
         assertThat(said.getLast())
                 .isInstanceOfSatisfying(
                         Community.class,
@@ -202,11 +202,11 @@ class AuthorityTest {
 
         var other = decide(uid(Wishes.of(0, 1).wish(), "node1", "another"));
         assertThat(other.events()).isEmpty();
-        assertThat(other.problems()).singleElement().asString().contains("keeps that");
+        assertThat(other.problems()).singleElement().asString().contains("keeps its existing uid");
 
         var taken = decide(uid(Wishes.of(0, 1, 2).wish(), "node2", "uid-1"));
         assertThat(taken.events()).isEmpty();
-        assertThat(taken.problems()).singleElement().asString().contains("another name had");
+        assertThat(taken.problems()).singleElement().asString().contains("belonged to another node name");
     }
 
     private static Wish uid(Wish wish, String name, String uid) {

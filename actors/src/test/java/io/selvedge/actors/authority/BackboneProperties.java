@@ -19,7 +19,9 @@ import java.util.TreeSet;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** The laws of the backbone, over random sites. */
+/**
+ * Checks the invariants of control backbone selection over random sets of sites.
+ */
 class BackboneProperties {
     private static final int TRIES = 300;
 

@@ -41,7 +41,9 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** An authority that lost its journal, or the end of it, goes on as if it had not. */
+/**
+ * Checks that an authority that lost all or part of its journal recovers and stays consistent with the records that it published before.
+ */
 class BackupProperties {
     private static final int TRIES = 60;
     private static final int STEPS = 6;
@@ -49,7 +51,9 @@ class BackupProperties {
     private static final RecordKey NEXT = Wishes.keys(98, 0).recordKey();
     private static final RecordKey ROOT = Wishes.keys(97, 0).recordKey();
 
-    /** Any beginning of the journal is a backup; the fabric holds all that was published since. */
+    /**
+     * Any prefix of the journal serves as the backup. The nodes still store all records that were published after the backup.
+     */
     @Property(tries = TRIES)
     void aBackupOfAnyMomentRegressesNothing(@ForAll long seed) {
         var random = new Random(seed);
@@ -70,7 +74,7 @@ class BackupProperties {
                 .as("seed %d, problems %s", seed, life.rehearsal.authority.problems())
                 .containsExactlyEntriesOf(grants(before));
         assertThat(revoked(view(all))).isEqualTo(revoked(before));
-        assertThat(backup.isEmpty() || epoch(after) > epoch(history)).as("a new epoch").isTrue();
+        assertThat(backup.isEmpty() || epoch(after) > epoch(history)).as("the restore starts a new epoch").isTrue();
     }
 
     @Property(tries = TRIES)
@@ -94,8 +98,7 @@ class BackupProperties {
     }
 
     /**
-     * The journal ends anywhere, also between two steps of one wish; nodes may have dropped the
-     * grants of revoked keys.
+     * The journal may end at any event, even in the middle of applying one desired state. The nodes may already have dropped the grants of revoked keys.
      */
     @Property(tries = TRIES)
     void anAuthorityLostAtAnyMomentGivesNothingTwice(@ForAll long seed) {
@@ -135,7 +138,7 @@ class BackupProperties {
             if (said.payload() instanceof NodeGrant grant) {
                 var subject = said.header().subject();
                 assertThat(addresses.merge(grant.fabricAddress(), subject, (one, _) -> one))
-                        .as("seed %d: nobody gets the address of another, ever", seed)
+                        .as("seed %d: an address is never reassigned to another node", seed)
                         .isEqualTo(subject);
             }
         }
@@ -146,7 +149,9 @@ class BackupProperties {
         anAuthorityLostAtAnyMomentGivesNothingTwice(-8432);
     }
 
-    /** The key is lost with the journal: the root names another, and later revokes the first. */
+    /**
+     * The signing key is lost together with the journal. The root key first authorizes a new authority key and later revokes the old key.
+     */
     @Property(tries = TRIES)
     void anAuthorityWithANewKeySaysTheSame(@ForAll long seed) {
         var random = new Random(seed);
@@ -165,15 +170,17 @@ class BackupProperties {
         assertThat(more).allMatch(record -> record.header().writer().equals(NEXT));
         var all = life.and(more);
         var both = root(2, new TrustBundle(List.of(old, next)));
-        assertThat(grants(view(all, both))).as("both listed").isEqualTo(grants(before));
+        assertThat(grants(view(all, both))).as("with both authority keys in the trust bundle").isEqualTo(grants(before));
         var fallen = root(1, new Revocation(AUTHORITY, "its key is lost"));
         var after = view(all, both, fallen);
-        assertThat(grants(after)).as("the first revoked").isEqualTo(grants(before));
+        assertThat(grants(after)).as("after the old authority key is revoked").isEqualTo(grants(before));
         assertThat(settings(after)).isEqualTo(settings(before));
         assertThat(revoked(after)).containsAll(revoked(before)).contains(AUTHORITY);
     }
 
-    /** Wishes that came true under faults, one after the other. */
+    /**
+     * An authority that has applied a sequence of random desired states under injected faults.
+     */
     private static final class Life {
         final Rehearsal rehearsal;
         final Wish last;
@@ -190,7 +197,9 @@ class BackupProperties {
             held = Rehearsal.records(rehearsal.authority.history());
         }
 
-        /** Again while anybody learns, for then more is known of who wrote what. */
+        /**
+         * Feeds the published records back to the entities until no new events result. Each round may reveal the owners of more records.
+         */
         void find(Faults faults) {
             int before;
             do {
@@ -219,7 +228,9 @@ class BackupProperties {
                         random.nextDouble() * 0.3);
     }
 
-    /** As {@code NewEpoch} has it. */
+    /**
+     * Returns the backup with the start of a new epoch appended, as {@code NewEpoch} does during a restore.
+     */
     private static List<Journaled> imported(List<Journaled> backup) {
         var imported = new ArrayList<>(backup);
         if (!backup.isEmpty()) {
@@ -229,14 +240,16 @@ class BackupProperties {
         return imported;
     }
 
-    /** Where the settings are published: before that there is no fabric. */
+    /**
+     * Returns the index of the event that first publishes the fabric settings. The fabric does not exist before that event.
+     */
     private static int first(List<Journaled> history) {
         for (int i = 0; i < history.size(); i++) {
             if (history.get(i).event() instanceof FabricEvent.Published) {
                 return i;
             }
         }
-        throw new AssertionError("never published");
+        throw new AssertionError("the fabric settings were never published");
     }
 
     private static long epoch(List<Journaled> history) {
@@ -257,7 +270,9 @@ class BackupProperties {
         return grants;
     }
 
-    /** Of a connector that was never granted anything, nobody knows more than its place. */
+    /**
+     * Returns the fabric settings without the connectors that have no grant, because the records contain too little information to rebuild those connectors.
+     */
     private static FabricSettings settings(View view) {
         var says = Objects.requireNonNull(view.settings()).payload();
         var granted = new TreeMap<>(says.connectors());

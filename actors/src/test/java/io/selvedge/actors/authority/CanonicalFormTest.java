@@ -36,7 +36,9 @@ class CanonicalFormTest {
                 .isNotEqualTo(CanonicalForm.of(List.of("a", "b")));
     }
 
-    /** Journals hold such digests: another one is another intent to all authorities. */
+    /**
+     * Existing journals contain these digests. If the digest changed, every authority would treat an unchanged intent as a new one.
+     */
     @Test
     void anIntentHasTheDigestThatItEverHad() {
         var intent = Wishes.of(0, 1, 2).community("red", 1, 2).wish().intent();

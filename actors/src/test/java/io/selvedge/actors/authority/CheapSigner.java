@@ -7,7 +7,9 @@ import io.selvedge.model.RecordKey;
 import io.selvedge.replication.record.Sha256;
 import io.selvedge.replication.record.Signer;
 
-/** Signs fast, always the same, and nothing that anybody should believe. */
+/**
+ * A fast, deterministic and insecure signer for tests. The signature is derived from the SHA-256 hash of the input alone.
+ */
 public record CheapSigner(RecordKey key) implements Signer {
     @Override
     public Bytes sign(Bytes bytes) {

@@ -29,7 +29,9 @@ import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** What holds over any sequence of wishes, any order of messages, and any crash. */
+/**
+ * Checks the invariants of the authority's entities under random desired states, message reordering and crashes.
+ */
 class EntitiesProperties {
     private static final int TRIES = 60;
     private static final int STEPS = 8;
@@ -97,7 +99,9 @@ class EntitiesProperties {
         assertNoTwoShare(alive(Rehearsal.records(rehearsal.authority.journals())));
     }
 
-    /** What the fabric holds of a future that the backup knows nothing of stays true. */
+    /**
+     * Records that were published after the backup, and that the nodes still store, must remain valid after the restore.
+     */
     @Property(tries = TRIES)
     void aRestoredBackupContradictsNothingThatWasPublished(@ForAll long seed) {
         var random = new Random(seed);
@@ -129,7 +133,9 @@ class EntitiesProperties {
         assertNoTwoShare(grants(all));
     }
 
-    /** All journals are gone; the records that the fabric holds are all there is. */
+    /**
+     * All journals are lost, and only the records stored on the nodes remain.
+     */
     @Property(tries = TRIES)
     void aLostAuthorityIsBuiltAgainFromTheFabric(@ForAll long seed) {
         var random = new Random(seed);
@@ -182,7 +188,9 @@ class EntitiesProperties {
                                 .isEqualTo(before.getOrDefault(name, pods)));
     }
 
-    /** IPv6 comes from pools alone: who had some, and is given some, is given the same. */
+    /**
+     * Returns the IPv6 pod CIDRs by node name, omitting nodes that have none. In these tests, IPv6 CIDRs only come from pools, so a node must get the same CIDRs after a recovery.
+     */
     private static Map<String, List<Cidr>> ofPools(List<NodeGrant> grants) {
         var pods = new TreeMap<String, List<Cidr>>();
         grants.forEach(grant ->
@@ -200,7 +208,9 @@ class EntitiesProperties {
                         random.nextDouble() * 0.3);
     }
 
-    /** The authority that decides alone. */
+    /**
+     * Runs the reference authority and collects the records that it publishes.
+     */
     private static final class Alone {
         private final List<DecodedRecord> said = new ArrayList<>();
         private AuthorityState state = new AuthorityState.Unborn();

@@ -12,7 +12,9 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** Which keys a node may be granted: registered, not revoked, and no other node's. */
+/**
+ * Selects the keys that the reference authority may grant to a node. The keys must be registered, not revoked, and not in use by another node.
+ */
 final class GrantableKeys {
     sealed interface Choice {}
 
@@ -36,7 +38,9 @@ final class GrantableKeys {
         }
     }
 
-    /** The keys for a node; one that is no longer registered keeps those of its last grant. */
+    /**
+     * Returns the keys to grant to the node, or the reason why there are none. A node that is no longer registered keeps the keys of its last grant.
+     */
     Choice of(String name, @Nullable NodeGrant last) {
         var pair = registrations.get(name);
         if (pair == null && last != null) {
@@ -44,7 +48,7 @@ final class GrantableKeys {
         }
         if (pair == null) {
             return new None(
-                    "node %s has no registered keys yet; 'selvedge invite %s' lets its machine join"
+                    ("node %s has no registered keys yet; run 'selvedge invite %s'" + " to let its host join")
                             .formatted(name, name));
         }
         if (revoked.contains(pair.recordKey())) {
@@ -58,7 +62,7 @@ final class GrantableKeys {
         }
         if (holder != null && !holder.equals(name)) {
             return new None(
-                    "node %s is registered with a key of node %s; register keys of its own"
+                    ("node %s is registered with a key of node %s; register separate" + " keys for it")
                             .formatted(name, holder));
         }
         return new Keys(pair);

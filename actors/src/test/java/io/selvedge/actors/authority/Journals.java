@@ -27,13 +27,17 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A fabric in which a little of everything has happened. */
+/**
+ * Provides sample journals of a small fabric, with events of every entity kind.
+ */
 public final class Journals {
     static final Instant RECEIVED = Instant.parse("2026-11-22T10:15:31Z");
 
     private Journals() {}
 
-    /** Nodes that live and one that is gone, a Community, a service, and a tunnel. */
+    /**
+     * Returns an authority whose history has three active nodes, a removed node, a Community, a service and a tunnel.
+     */
     public static MemoryAuthority lived() {
         var rehearsal = new Rehearsal(new Random(1));
         rehearsal.fulfil(
@@ -50,7 +54,9 @@ public final class Journals {
         return rehearsal.authority;
     }
 
-    /** So many reports of the first epoch, of a tunnel from the second node to the fourth. */
+    /**
+     * Returns a batch of consecutively numbered reports of epoch 1. Each report states that the tunnel to {@code uid-3} is relayed.
+     */
     static Batch relayed(long first, int many) {
         var reports = new ArrayList<TimestampedReport>();
         for (long number = first; number < first + many; number++) {

@@ -15,8 +15,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What every node believes of records, in words that do not depend on what was made up: nodes by
- * name, addresses left out.
+ * A comparable summary of the view that a node derives from a set of records. The summary omits generated values: it identifies nodes by name instead of uid and contains no fabric addresses.
  */
 record Meaning(
         String settings,
@@ -78,7 +77,9 @@ record Meaning(
                         grant.recordKey());
     }
 
-    /** One without a grant is nameless on either side. */
+    /**
+     * Returns the node names of the subjects. A subject without a grant has no known name and appears as {@code ?}.
+     */
     private static TreeSet<String> named(
             Collection<Subject> subjects, SortedMap<Subject, String> names) {
         var named = new TreeSet<String>();

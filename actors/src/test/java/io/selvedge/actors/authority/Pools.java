@@ -13,7 +13,9 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Wishes in which some edges are given their pod CIDRs from pools of both families. */
+/**
+ * Adds IPv4 and IPv6 pod pools to a desired state, and makes a random subset of the nodes get their pod CIDRs from those pools.
+ */
 final class Pools {
     private Pools() {}
 

@@ -20,9 +20,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What one decision publishes. What is new in a scope shares one publication number there; a roster
- * follows it, and lists all that this decision published or kept. What was published once and is
- * neither any more is dead by that roster.
+ * Collects the records that one decision of the reference authority publishes. All new records in a scope share one publication number. They are followed by a roster that lists every record that the decision published or retained. An earlier record that the roster omits is thereby deleted.
  */
 final class Publications {
     private final AuthorityDraft draft;
@@ -31,7 +29,9 @@ final class Publications {
     private final Map<Scope, Long> stamps = new HashMap<>();
     private final Map<Scope, SortedSet<Bytes>> live = new HashMap<>();
 
-    /** Where the slices of a roster are: a scope has room for two, the standing and the next. */
+    /**
+     * The two alternating sets of slots for the slices of a scope's roster: one set for the current roster and one for the next.
+     */
     private enum Places {
         FIRST("roster"),
         SECOND("roster2");
@@ -48,7 +48,9 @@ final class Publications {
     }
 
     private record Standing(Places places, List<Roster> slices) {
-        /** Its number; 0 before there is any. */
+        /**
+         * Returns the publication number of the roster, or 0 if no roster has been published.
+         */
         long publication() {
             return slices.isEmpty() ? 0 : slices.getFirst().publication();
         }
@@ -68,13 +70,17 @@ final class Publications {
         draft.take(event);
     }
 
-    /** Publishes what does not stand already. */
+    /**
+     * Lists the record in the roster, and publishes it unless the same payload is already published.
+     */
     void publish(Scope scope, Subject subject, Payload payload) {
         keep(scope, payload.type(), subject);
         bury(scope, subject, payload);
     }
 
-    /** Says a last word, for those who know no rosters: it is not kept alive. */
+    /**
+     * Publishes a changed payload without listing it in the roster. This gives a deleted object a final value for nodes that do not support rosters.
+     */
     void bury(Scope scope, Subject subject, Payload payload) {
         if (!payload.equals(draft.published(new Spot(scope, payload.type(), subject)))) {
             long stamp = stamps.computeIfAbsent(scope, _ -> draft.publication(scope) + 1);
@@ -82,17 +88,23 @@ final class Publications {
         }
     }
 
-    /** Lists what stands, without a look at what it says. */
+    /**
+     * Lists an existing record in the roster without checking its payload.
+     */
     void keep(Scope scope, RecordType type, Subject subject) {
         live.computeIfAbsent(scope, _ -> new TreeSet<>()).add(Rosters.hash(type, subject));
     }
 
-    /** Revokes: no roster speaks of revocations, nothing ends them. */
+    /**
+     * Publishes a revocation. Revocations are permanent and are not listed in rosters.
+     */
     void revoke(Subject subject, Revocation revocation) {
         happen(new Published(new Scope.Fabric(), subject, draft.last().next(), revocation));
     }
 
-    /** Publishes the rosters that are due, after all else. */
+    /**
+     * Publishes the rosters that have changed. Call this method after all other records are published.
+     */
     void publishRosters(Iterable<Scope> scopes) {
         scopes.forEach(scope -> {
             var alive = live.getOrDefault(scope, new TreeSet<>());
@@ -106,8 +118,7 @@ final class Publications {
     }
 
     /**
-     * One of many slices never takes the place of the roster that stands: whoever holds only some
-     * of the new ones has the former whole.
+     * Publishes the slices of a roster. If the old or new roster has several slices, the new slices go to the other set of slots, so that a node that has received only some of them still has the complete previous roster.
      */
     private void publishRoster(Scope scope, Standing before, List<Roster> slices) {
         boolean atOnce = slices.size() == 1 && before.slices().size() <= 1;
@@ -118,7 +129,9 @@ final class Publications {
         }
     }
 
-    /** The roster that stands: of the two that there is room for, the one published last. */
+    /**
+     * Returns the current roster of the scope, which is the more recently published of its two rosters.
+     */
     private Standing standing(Scope scope) {
         var even = standing(scope, Places.FIRST);
         var odd = standing(scope, Places.SECOND);

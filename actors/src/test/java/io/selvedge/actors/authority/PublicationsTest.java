@@ -18,7 +18,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Where rosters of several slices go (I3). */
+/**
+ * Tests which slots the reference authority uses for rosters that have several slices.
+ */
 class PublicationsTest {
     private static final Scope LINE = new Scope.OfCommunity("line");
     private static final Subject SUBJECT = subject("community:line");
@@ -71,7 +73,9 @@ class PublicationsTest {
         return rosters;
     }
 
-    /** One decision that publishes something new, and keeps so many records more. */
+    /**
+     * Runs one decision that publishes a changed Community and retains {@code live} other records.
+     */
     private List<Published> decide(int change, int live) {
         var publications = new Publications(draft, "beijing");
         var member = new TreeSet<>(List.of(subject("uid-" + change)));

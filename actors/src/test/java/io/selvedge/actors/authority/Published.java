@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** What was ever published, seen by those who hold all of it. */
+/**
+ * Queries and assertions over the complete set of records that an authority has published.
+ */
 public final class Published {
     private Published() {}
 
@@ -61,7 +63,9 @@ public final class Published {
         }
     }
 
-    /** The grants that their rosters list. */
+    /**
+     * Returns the latest grants that are still listed in their rosters.
+     */
     static List<NodeGrant> alive(List<SignedRecord> records) {
         var newest = Rehearsal.statements(List.copyOf(newest(records)));
         var listed = new HashSet<Scope>();
@@ -86,14 +90,18 @@ public final class Published {
                 .toList();
     }
 
-    /** The highest version of each slot. */
+    /**
+     * Returns the highest version of each slot.
+     */
     static SortedMap<Slot, Version> versions(Collection<SignedRecord> records) {
         var versions = new TreeMap<Slot, Version>();
         newest(records).forEach(record -> versions.put(record.slot(), record.version()));
         return versions;
     }
 
-    /** Whoever holds what there was takes what there is more, or has it already. */
+    /**
+     * Asserts that the records in {@code more} neither conflict with the existing records nor have lower versions, so that a node with the existing records accepts them.
+     */
     public static void assertNothingRegresses(List<SignedRecord> held, List<SignedRecord> more) {
         var all = new ArrayList<>(held);
         all.addAll(more);

@@ -30,11 +30,15 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** One decision of the authority under way: collects events, and the state that they lead to. */
+/**
+ * Computes one decision of the reference authority, collecting its events and the resulting state.
+ */
 final class ReferencePublisher {
     static final int MTU = 1400;
 
-    /** The host number of the first fabric address; those below are left to people. */
+    /**
+     * The host number of the first allocated fabric address. Lower addresses are reserved for manual use.
+     */
     private static final long FIRST_ADDRESS = 10;
 
     private final Wish wish;
@@ -44,7 +48,9 @@ final class ReferencePublisher {
     private final Publications publications;
     private final List<String> problems = new ArrayList<>();
 
-    /** The uids of the nodes that are wanted and could be named and addressed. */
+    /**
+     * The uids, by node name, of the declared nodes that have both a uid and a fabric address.
+     */
     private final TreeMap<String, String> present = new TreeMap<>();
 
     private final Founded state;
@@ -58,7 +64,9 @@ final class ReferencePublisher {
         this.publications = new Publications(draft, state.cluster());
     }
 
-    /** Trust is taken before anything is given. */
+    /**
+     * Computes the decision. Revocations are published before any grants.
+     */
     Decision decide() {
         intent.nodes().values().forEach(this::identify);
         revokeTheVanished();
@@ -77,7 +85,7 @@ final class ReferencePublisher {
         }
         if (!node.uid().isEmpty() && !node.uid().equals(uid)) {
             problems.add(
-                    "node %s has the uid %s in its manifest, but the fabric knows it by %s and keeps that; remove metadata.uid"
+                    ("node %s has the uid %s in its manifest, but keeps its existing" + " uid %s; remove metadata.uid")
                             .formatted(node.name(), node.uid(), uid));
         }
         if (draft.address(uid) == null && !allocate(node.name(), uid)) {
@@ -89,7 +97,7 @@ final class ReferencePublisher {
     private @Nullable String newUid(NodeIntent node) {
         if (draft.isTaken(node.uid())) {
             problems.add(
-                    "node %s has the uid %s, which another name had before; give it a uid of its own"
+                    ("node %s has the uid %s, which belonged to another node name;" + " give the node a unique uid")
                             .formatted(node.name(), node.uid()));
             return null;
         }
@@ -107,7 +115,7 @@ final class ReferencePublisher {
         // The last address is the broadcast address of the prefix.
         if (next >= (1L << (cidr.base().bits() - cidr.length())) - 1) {
             problems.add(
-                    "node %s gets no address: %s is used up; start a new fabric for more nodes"
+                    ("cannot allocate an address for node %s: %s is exhausted;" + " create a new fabric for more nodes")
                             .formatted(name, cidr));
             return false;
         }
@@ -120,7 +128,7 @@ final class ReferencePublisher {
                 .forEach((name, uid) -> {
                     var grant = draft.grant(subject(uid));
                     if (grant != null && !intent.nodes().containsKey(name)) {
-                        revoke(grant.recordKey(), "node %s is no longer wanted".formatted(name));
+                        revoke(grant.recordKey(), "node %s is no longer declared".formatted(name));
                     }
                 });
     }
@@ -238,7 +246,7 @@ final class ReferencePublisher {
                 String uid = present.get(member.substring(member.indexOf('.') + 1));
                 if (uid == null || !member.startsWith(state.cluster() + ".")) {
                     problems.add(
-                            "Community %s names %s, which is no node of the fabric; add the node or take the member out"
+                            ("Community %s lists %s, which is not a node of the" + " fabric; add the node or remove the member")
                                     .formatted(community.name(), member));
                 } else {
                     members.add(subject(uid));

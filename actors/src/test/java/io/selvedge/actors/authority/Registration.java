@@ -10,16 +10,16 @@ import io.selvedge.replication.record.RecordVerifier;
 
 /**
  * The public keys that a node was registered with.
- *
- * @param possession what the node's {@link ProofOfPossession} says to the authority; empty without
- *     one
+ * @param possession the node's {@link ProofOfPossession} for the authority, or empty if there is none
  */
 public record Registration(RecordKey recordKey, IkeKey ikeKey, Bytes possession) {
     public Registration(RecordKey recordKey, IkeKey ikeKey) {
         this(recordKey, ikeKey, Bytes.EMPTY);
     }
 
-    /** Whether it claims no possession, or proves it to this authority. */
+    /**
+     * Returns whether the proof of possession is either absent or valid for the given authority.
+     */
     boolean isHonest(RecordKey authority) {
         return possession.size() == 0
                 || ProofOfPossession.holds(

@@ -27,7 +27,9 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Feeds wishes to all entities, as a source of intent does: again and again, until it is quiet. */
+/**
+ * Drives an in-memory authority in tests. Like an intent source, the harness resends the desired state until the entities produce no more events.
+ */
 final class Rehearsal {
     private static final int PASSES_MAX = 20;
 
@@ -44,7 +46,9 @@ final class Rehearsal {
         this.authority = new MemoryAuthority("beijing", signer, random);
     }
 
-    /** Under faults first, with old messages that arrive late; then until nothing is decided. */
+    /**
+     * Applies the desired state. The first two passes run with the given faults and with replays of old commands. Further passes run without faults until no new events result.
+     */
     void fulfil(Wish wish, Faults faults) {
         var router = router(wish);
         authority.suffer(faults);
@@ -61,25 +65,29 @@ final class Rehearsal {
             before = events();
             pass(router, wish);
             if (passes++ > PASSES_MAX) {
-                throw new AssertionError("does not come to rest");
+                throw new AssertionError("the entities did not converge");
             }
         } while (events() > before);
     }
 
-    /** Puts all entities back; whoever spoke to them before is gone with them. */
+    /**
+     * Restores all entities from the given journals, and discards the commands that were saved for replay.
+     */
     void restore(Map<EntityId, List<Object>> journals) {
         authority.restore(journals);
         said.clear();
     }
 
-    /** The same, to a backup. */
+    /**
+     * Restores all entities from a backup, and discards the commands that were saved for replay.
+     */
     void restore(List<Journaled> backup) {
         authority.restore(backup);
         said.clear();
     }
 
     /**
-     * Reads the fabric's records back, before anything is wanted, until all took what is theirs.
+     * Feeds the records stored on the nodes back to the entities that own them, first with faults and then without. Call this method before applying a desired state.
      */
     void find(SlotOwners writers, Collection<SignedRecord> held, Faults faults) {
         for (var now : List.of(faults, Faults.NONE, Faults.NONE)) {
@@ -93,7 +101,9 @@ final class Rehearsal {
         return authority.journals().values().stream().mapToInt(List::size).sum();
     }
 
-    /** One that says an intent at once, or in small portions. */
+    /**
+     * Returns a router that sends the intent either in chunks of the default size or in small chunks of random size.
+     */
     private IntentRouter router(Wish wish) {
         var keys = new TreeMap<String, NodeKeys>();
         wish.registrations()
@@ -124,7 +134,9 @@ final class Rehearsal {
         authority.send(envelope);
     }
 
-    /** All that any entity ever published, by who did. */
+    /**
+     * Returns all records that were ever published, grouped by the publishing entity.
+     */
     static Map<EntityId, List<SignedRecord>> published(Map<EntityId, List<Object>> journals) {
         var published = new TreeMap<EntityId, List<SignedRecord>>();
         journals.forEach((id, events) ->

@@ -13,7 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** A fabric whose authority lived on after its last backup, and is then restored from that. */
+/**
+ * A test scenario in which an authority makes further changes after its last backup and is then restored from that backup.
+ */
 public final class Restoring {
     private final Rehearsal rehearsal;
     private final List<Journaled> backup;
@@ -35,7 +37,9 @@ public final class Restoring {
         return backup;
     }
 
-    /** Restores, and asserts that the epoch rises and no slot falls back. */
+    /**
+     * Restores the authority from the given events. Asserts that the epoch increases, that no record version decreases and that all allocations are unique.
+     */
     public void goOnFrom(List<Journaled> restored) {
         long before = epoch();
         rehearsal.restore(restored);

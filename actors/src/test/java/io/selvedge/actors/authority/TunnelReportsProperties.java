@@ -23,7 +23,9 @@ import java.util.stream.LongStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** A node's reports reach its journal and its tunnel's, each once, whatever happens on the way. */
+/**
+ * Checks that each report of a node is journaled exactly once by its Node entity and by its Tunnel entity, despite lost, duplicated and reordered messages.
+ */
 class TunnelReportsProperties {
     private static final int REPORTS = 300;
     private static final EntityId NODE = new EntityId(EntityKind.NODE, "beijing/uid-1");
@@ -45,7 +47,8 @@ class TunnelReportsProperties {
         late.forEach(batch -> authority.send(take(batch)));
         authority.settle();
         authority.suffer(Faults.NONE);
-        for (int pass = 0; pass < 5; pass++) { // a full Node takes the rest when it is told again
+        for (int pass = 0; pass < 5; pass++) { // a Node entity with a full backlog accepts the rest
+                                               // on a resend
             for (var batch : batches) {
                 authority.send(take(batch));
                 authority.settle();
@@ -63,7 +66,9 @@ class TunnelReportsProperties {
         assertThat(((NodeState) authority.state(NODE)).past().untold()).isEmpty();
     }
 
-    /** Overlapping, as they are when a node sends again. */
+    /**
+     * Returns batches that overlap, as they do when a node resends reports.
+     */
     private static List<Batch> batches(Random random) {
         var batches = new ArrayList<Batch>();
         for (int next = 1; next <= REPORTS; ) {

@@ -25,14 +25,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Wishes for tests: nodes by number (0 is the connector), with keys by generation. */
+/**
+ * Builds desired states for tests. Nodes are identified by number, with node 0 as the connector, and their keys are identified by generation.
+ */
 public record Wishes(
         SortedMap<Integer, Integer> nodes,
         SortedMap<Integer, Integer> keys,
         SortedMap<String, Set<Integer>> communities) {
     private static final int DRAWN = 6;
 
-    /** Nodes, each registered with keys of generation 0. */
+    /**
+     * Returns a fabric of the given nodes, each registered with keys of generation 0.
+     */
     public static Wishes of(Integer... numbers) {
         var nodes = new TreeMap<Integer, Integer>();
         var keys = new TreeMap<Integer, Integer>();
@@ -89,7 +93,9 @@ public record Wishes(
         return "node" + number;
     }
 
-    /** A fabric of some of six nodes. */
+    /**
+     * Returns a random fabric of up to six nodes.
+     */
     public static Wishes draw(Random random) {
         var nodes = new TreeMap<Integer, Integer>();
         var keys = new TreeMap<Integer, Integer>();
@@ -112,7 +118,9 @@ public record Wishes(
         return new Wishes(nodes, keys, communities);
     }
 
-    /** Odd nodes have a uid in their manifest, even ones get one. */
+    /**
+     * Returns the intent of a node. Odd-numbered nodes declare a uid; the authority generates a uid for the others.
+     */
     private static NodeIntent node(int number, int site) {
         return new NodeIntent(
                 name(number),

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The reference: an authority that decides alone, in one pure function. What all entities together
- * publish must mean the same, whatever order, loss and repetition they suffer.
+ * Tests of the authority, including a reference implementation that makes all decisions in one pure function. The real entities must publish equivalent records, even if their messages are reordered, lost or duplicated.
  */
 @NullMarked
 package io.selvedge.actors.authority;

@@ -15,7 +15,9 @@ import java.util.ArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** An entity hears a message when it is done with the one before, in their order. */
+/**
+ * Checks that an entity receives messages in order, each only after the previous message has been processed.
+ */
 class CommandQueueTest {
     @Test
     void whatComesMeanwhileWaitsForItsTurn() {

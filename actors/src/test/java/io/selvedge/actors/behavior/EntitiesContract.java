@@ -15,16 +15,22 @@ import java.util.Collection;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is said to entities is decided once, and stands when they come back, as it was. */
+/**
+ * Checks, for each way of hosting the entities, that commands take effect once and that the state survives a restart.
+ */
 abstract class EntitiesContract {
     static final RecordSigner SIGNER = Wishes.signer();
 
     private static final Wishes WISHES = Wishes.of(0, 1, 2).community("red", 1, 2);
 
-    /** What stands and how many events there are, and what was wrong. */
+    /**
+     * The result of one run of the entities: the published records, the number of journaled events and the reported problems.
+     */
     record Lived(List<SignedRecord> published, long events, Collection<String> problems) {}
 
-    /** One life of the entities with this journal, which was told what the fabric holds. */
+    /**
+     * Starts the entities on the named journal, feeds them the records stored on the nodes, applies the desired state and stops them.
+     */
     abstract Lived live(String journal, Wishes wishes, List<SignedRecord> held) throws Exception;
 
     @Test

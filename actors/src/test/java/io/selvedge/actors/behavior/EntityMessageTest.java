@@ -36,7 +36,9 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Reports and their receipts come to an entity on another cloud node as they were sent. */
+/**
+ * Tests the serialization and HMAC authentication of the report commands and receipts that are sent between cloud nodes.
+ */
 class EntityMessageTest {
     private static final Instant AT = Instant.parse("2026-11-22T10:15:30.125Z");
     private static final Subject EDGE = new Subject("beijing", "uid-1");

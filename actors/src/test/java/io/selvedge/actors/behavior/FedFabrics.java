@@ -14,7 +14,9 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Wishes in the words of a {@link IntentReconciler}, and what came of them. */
+/**
+ * Converts test fabrics to the input of an {@link IntentReconciler}, and reads the resulting records and journal events.
+ */
 public final class FedFabrics {
     private FedFabrics() {}
 

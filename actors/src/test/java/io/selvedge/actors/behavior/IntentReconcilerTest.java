@@ -30,7 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Who has confirmed what is wanted hears of changes alone, unless others commanded since. */
+/**
+ * Checks that an entity that has acknowledged its desired state is only sent changes, unless another reconciler has sent commands in the meantime.
+ */
 class IntentReconcilerTest {
     private static final Wishes WISHES = Wishes.of(0, 1, 2, 3).community("red", 1, 2);
 
@@ -99,7 +101,9 @@ class IntentReconcilerTest {
                 .allMatch(pod -> pod.node() != null);
     }
 
-    /** As after a host that others gave up delivers what waited there. */
+    /**
+     * A stale command can arrive when a host that was removed from the cluster delivers its queued messages.
+     */
     @Test
     void whatWasHeardTooLateIsSaidAgain() throws Exception {
         feed.fulfil(withServices("till-a"));
@@ -117,7 +121,9 @@ class IntentReconcilerTest {
                 .containsExactly("till-b");
     }
 
-    /** Two services, one of which has this pod. */
+    /**
+     * Returns a desired state with two services, of which {@code till} has the given pod.
+     */
     private static IntentReconciler.Wish withServices(String pod) {
         var wish = FedFabrics.wish(WISHES);
         var services = new TreeMap<String, ServiceIntent>();
@@ -145,7 +151,9 @@ class IntentReconcilerTest {
                 wish.localRoutes());
     }
 
-    /** History tells it, long after the manifest and the registration are gone. */
+    /**
+     * The history must show the reason long after the manifest and the registration are deleted.
+     */
     @ParameterizedTest
     @EnumSource(RemovalReason.class)
     void whoGoesIsRememberedWithTheReason(RemovalReason why) throws Exception {
@@ -176,7 +184,9 @@ class IntentReconcilerTest {
                 .contains(Wishes.keys(3, 0).recordKey());
     }
 
-    /** Notes who is told anything. */
+    /**
+     * Records every command and its recipient before passing the command on.
+     */
     private static final class Overheard implements Entities {
         private final List<EntityId> told = new ArrayList<>();
         private final List<CommandEnvelope> said = new ArrayList<>();
@@ -186,7 +196,9 @@ class IntentReconcilerTest {
             this.entities = entities;
         }
 
-        /** What somebody of this kind heard last. */
+        /**
+         * Returns the last command that was sent to an entity of the given kind.
+         */
         CommandEnvelope last(EntityKind kind) {
             return said.reversed().stream()
                     .filter(envelope -> envelope.to().kind() == kind)

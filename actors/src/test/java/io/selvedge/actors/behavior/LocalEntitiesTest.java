@@ -17,7 +17,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** All entities in one process, over a file. */
+/**
+ * Runs the entity contract with all entities in one process and an H2 journal.
+ */
 class LocalEntitiesTest extends EntitiesContract {
     @TempDir private Path folder;
 

@@ -16,7 +16,9 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** All entities in memory, as simulations have them. */
+/**
+ * Runs the entity contract with the in-memory entities that the simulations use.
+ */
 class MemoryEntitiesTest extends EntitiesContract {
     private final Map<String, List<Journaled>> journals = new HashMap<>();
 

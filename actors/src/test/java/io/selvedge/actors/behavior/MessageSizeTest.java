@@ -58,13 +58,17 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What cloud nodes tell each other fits a frame of Artery, in a fabric of ten thousand nodes. */
+/**
+ * Checks that every message between cloud nodes fits in one Artery frame, in a fabric of 10,000 nodes.
+ */
 @Tag("slow")
 class MessageSizeTest {
     private static final int NODES = 10_000;
     private static final int TOGETHER = 100;
 
-    /** For the addresses of who sends and who receives. */
+    /**
+     * The bytes of a frame that are reserved for the sender and recipient addresses.
+     */
     private static final int ENVELOPE = 4 * 1024;
 
     private static final EntityCores CORES =
@@ -119,7 +123,7 @@ class MessageSizeTest {
     }
 
     /**
-     * What a lost authority finds of its former self: much for the Cluster, a little for others.
+     * Returns the records from which a lost authority is recovered: all records outside node scopes, and a sample of the records in node scopes.
      */
     private static List<SignedRecord> revocationsAndMore(List<SignedRecord> published) {
         return Stream.concat(
@@ -131,7 +135,9 @@ class MessageSizeTest {
                 .toList();
     }
 
-    /** All that entities may be told. */
+    /**
+     * Returns the names of all entity command types.
+     */
     private static List<String> commands() {
         return Stream.of(
                         FabricCommand.class,
@@ -144,7 +150,9 @@ class MessageSizeTest {
                 .toList();
     }
 
-    /** A node reports of one tunnel as much as may wait, as wordily as it can. */
+    /**
+     * Sends as many reports about one tunnel as a Node entity can queue, each with a cause of maximum length.
+     */
     private static void report(WeighedEntities entities) {
         var node = new Subject("beijing", uid(NODES)).toString();
         var at = Instant.EPOCH;
@@ -160,7 +168,9 @@ class MessageSizeTest {
         }
     }
 
-    /** Nodes from one number to another, two of which have the same keys. */
+    /**
+     * Returns a desired state with the nodes numbered {@code from} (inclusive) to {@code to} (exclusive). The first two nodes have the same keys.
+     */
     private static IntentReconciler.Wish wish(int from, int to) {
         var nodes = new TreeMap<String, NodeIntent>();
         var keys = new TreeMap<String, NodeKeys>();
@@ -226,7 +236,9 @@ class MessageSizeTest {
                 pods);
     }
 
-    /** A connector reaches the pods of all nodes. */
+    /**
+     * Returns the local routes of a connector, which has a route to the pods of every node.
+     */
     private static SortedSet<Cidr> routes() {
         var routes = new TreeSet<Cidr>();
         for (int node = 0; node < NODES; node++) {

@@ -54,8 +54,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * How soon all Node entities are there again after their only cloud node started, unasked: two
- * hundred in CI, as many as {@code -Drecovery.nodes} says elsewhere (docs/benchmarks.md).
+ * Measures how long a single cloud node takes after startup to recover all Node entities without receiving any request. The test uses 200 entities by default, or the number given by {@code -Drecovery.nodes} (see docs/benchmarks.md).
  */
 @Tag("slow")
 class RecoveryScaleTest {
@@ -91,10 +90,9 @@ class RecoveryScaleTest {
         long started = System.nanoTime();
         live(
                 settings,
-                (_, told) -> await("all Nodes").atMost(PATIENCE).until(() -> told.size() == NODES));
+                (_, told) -> await("all Node entities to recover").atMost(PATIENCE).until(() -> told.size() == NODES));
         System.out.printf(
-                "FIGURE %s: %d Node entities of %d events recovered %.1f s after the start of their"
-                        + " cloud node (promise: 10000 in 60 s)%n",
+                "FIGURE %s: %d Node entities with %d events recovered %.1f s after" + " the start of their cloud node (target: 10000 in 60 s)%n",
                 database, NODES, events, (System.nanoTime() - started) / 1e9);
     }
 
@@ -133,9 +131,11 @@ class RecoveryScaleTest {
         return entities.ask(id, new PublishedRecords.From(0)).toCompletableFuture();
     }
 
-    /** Each is started, and remembered from then on. */
+    /**
+     * Queries every Node entity, which starts the entity and makes cluster sharding remember it.
+     */
     private static void lookAtAll(Entities entities) {
-        // A member is up some time before entities have moved in with it.
+        // The member is Up some time before sharding has started on it.
         await().atMost(PATIENCE).ignoreExceptions().until(() -> look(entities, 0).get() != null);
         var asked = new ArrayDeque<CompletionStage<?>>();
         for (int node = 0; node < NODES; node++) {
@@ -147,7 +147,9 @@ class RecoveryScaleTest {
         asked.forEach(each -> each.toCompletableFuture().join());
     }
 
-    /** Writes down what all entities decide when the fabric is created; gives the events. */
+    /**
+     * Fills the journal with the events of a newly created fabric, and returns the number of events.
+     */
     private long fill(JournalSettings settings) throws Exception {
         var authority = new MemoryAuthority("beijing", SIGNER, new Random(1));
         var keys = new TreeMap<String, NodeKeys>();

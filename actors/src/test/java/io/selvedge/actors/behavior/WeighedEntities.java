@@ -30,7 +30,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.ToIntFunction;
 
 /**
- * All entities in one thread, each message of theirs weighed as another cloud node would get it.
+ * Runs all entities in one thread and measures the serialized size of each message, as it would be sent to another cloud node.
  */
 final class WeighedEntities implements Entities {
     private final EntityCores cores;
@@ -47,7 +47,9 @@ final class WeighedEntities implements Entities {
         this.asker = asker;
     }
 
-    /** The largest message of each kind, in bytes. */
+    /**
+     * Returns the size in bytes of the largest message of each type.
+     */
     Map<String, Integer> heaviest() {
         return heaviest;
     }
@@ -56,7 +58,9 @@ final class WeighedEntities implements Entities {
         return published;
     }
 
-    /** From now on, none of a kind hears anything. */
+    /**
+     * Makes all entities of the given kind ignore further commands.
+     */
     void cutOff(EntityKind kind) {
         deaf.add(kind);
     }
@@ -83,7 +87,9 @@ final class WeighedEntities implements Entities {
         return CompletableFuture.completedFuture(query.result().cast(result));
     }
 
-    /** As the shell of a sharded entity does. */
+    /**
+     * Handles a command in the same way as the actor of a sharded entity.
+     */
     private <C extends EntityCommand, E, S> Outcome take(
             EntityDefinition<C, E, S> core, CommandEnvelope envelope) {
         weigh(envelope.command().getClass(), new Order(envelope.command(), null));
@@ -116,7 +122,7 @@ final class WeighedEntities implements Entities {
         return core.entity().query(state(core, id), query);
     }
 
-    @SuppressWarnings("unchecked") // it was put there by this very entity
+    @SuppressWarnings("unchecked") // only this entity stores a state under its id
     private <C extends EntityCommand, E, S> S state(EntityDefinition<C, E, S> core, EntityId id) {
         return (S) states.computeIfAbsent(id, _ -> Objects.requireNonNull(core.entity().empty()));
     }

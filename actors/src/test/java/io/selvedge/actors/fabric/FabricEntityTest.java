@@ -93,7 +93,9 @@ class FabricEntityTest {
         assertThat(decision.problems()).singleElement().asString().contains("read it again");
     }
 
-    /** What ten thousand nodes cost; bounds far above what was measured. */
+    /**
+     * Measures allocation for 10,000 nodes. The time limit is far above the measured time.
+     */
     @Test
     void tenThousandNodesAreGivenTheirsInSeconds() {
         long start = System.nanoTime();
@@ -103,7 +105,7 @@ class FabricEntityTest {
         }
         var took = Duration.ofNanos(System.nanoTime() - start);
 
-        System.out.printf("%d nodes admitted and given theirs in %s%n", MANY, took);
+        System.out.printf("%d nodes admitted and allocated in %s%n", MANY, took);
         assertThat(took).isLessThan(Duration.ofSeconds(60));
     }
 
@@ -154,7 +156,9 @@ class FabricEntityTest {
         return intend(0, nodes, 0, pools);
     }
 
-    /** The same nodes but those before one. */
+    /**
+     * Returns a follow-up intent that removes the nodes numbered below {@code from}.
+     */
     private static Intend intend(int nodes, int from) {
         return intend(1, nodes, from);
     }

@@ -31,21 +31,22 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The authority on three cloud nodes with a PostgreSQL, each a process, while clients at all of
- * them change what is wanted. One node after the other is killed, restarted, cut off and frozen,
- * the one where the Cluster lives first. With {@code -Dselvedge.failover.all=true} each of these
- * befalls each node.
+ * Tests authority failover with three cloud node processes and a shared PostgreSQL database, while clients on every node change the desired state. The nodes are killed, restarted, partitioned and frozen in turn, starting with the node that hosts the Fabric entity. With {@code -Dselvedge.failover.all=true}, every fault is injected into every node.
  */
 @Tag("cluster")
 class AuthorityFailoverIT {
     private static final int PROMISED_SECONDS = 25;
 
-    /** The promise is for cloud nodes that have a core each; here all share what tests leave. */
+    /**
+     * The longest accepted outage. It exceeds the failover target, which assumes one CPU core per cloud node, because here the nodes share the CPUs with other tests.
+     */
     private static final Duration DEADLINE = Duration.ofSeconds(60);
 
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
-    /** Between two answers to a client, as long as nothing is wrong. */
+    /**
+     * The longest expected interval between two replies to a client when there is no fault.
+     */
     private static final Duration ORDINARY = Duration.ofSeconds(3);
 
     @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
@@ -78,7 +79,7 @@ class AuthorityFailoverIT {
         outages.forEach((fault, silences) -> {
             Collections.sort(silences);
             System.out.printf(
-                    "FIGURE %s: all entities answer after %s, at most %s (promise %d)%n",
+                    "FIGURE %s: all entities reply after %s (median), at most %s" + " (target %d s)%n",
                     fault,
                     seconds(silences.get(silences.size() / 2)),
                     seconds(silences.getLast()),
@@ -122,7 +123,7 @@ class AuthorityFailoverIT {
         long since = System.nanoTime();
         fault.begin(victim);
         if (fault != Fault.RESTARTED) {
-            await("the others are without it")
+            await("the other nodes to remove the faulty node")
                     .atMost(PATIENCE)
                     .until(() -> others.stream().allMatch(node -> node.up().equals(names(others))));
             awaitAnswers(others);
@@ -134,10 +135,10 @@ class AuthorityFailoverIT {
         var silences = ledger.silences(names(others), since);
         var longest = Collections.max(silences.values());
         System.out.printf(
-                "failover: %s %s%s, which answered %d meanwhile; of %d ways to others, %d silent for over 3 s, at most %s%n",
+                "failover: %s %s%s, which received %d replies during the fault; of" + " %d request streams on other nodes, %d stalled for over 3 s, the" + " longest for %s%n",
                 victim.name(),
                 fault,
-                wasOwner ? ", owner of the Cluster" : "",
+                wasOwner ? ", host of the Fabric entity" : "",
                 meanwhile,
                 silences.size(),
                 silences.values().stream().filter(it -> it.compareTo(ORDINARY) > 0).count(),
@@ -146,26 +147,30 @@ class AuthorityFailoverIT {
     }
 
     private void awaitAllUp() {
-        await("all are Up at all")
+        await("every node to see all nodes as Up")
                 .atMost(PATIENCE)
                 .until(() -> nodes.stream().allMatch(node -> node.up().equals(names(nodes))));
     }
 
-    /** Waits until all clients of these are answered. */
+    /**
+     * Waits until every client on the given nodes has received a new reply.
+     */
     private void awaitAnswers(List<CloudProcess> at) {
         long from = System.nanoTime();
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(ledger.unanswered(names(at), from)).isEmpty());
     }
 
-    /** What clients know, the nodes published and the journal holds is one and the same. */
+    /**
+     * Asserts that the journal is consistent with the replies that the clients received and with the records that the nodes published.
+     */
     private void assertBooksAgree(Database database) throws Exception {
         var decided = ledger.decided();
         var revisions = ledger.revisions();
         var published = ledger.published();
         var books = Books.read(database);
         assertThat(decided.values().stream().mapToInt(Integer::intValue).sum())
-                .as("decisions under way")
+                .as("events decided during the test")
                 .isGreaterThan(100);
         books.numbers()
                 .forEach((entity, numbers) ->

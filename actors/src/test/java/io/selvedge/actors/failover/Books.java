@@ -22,12 +22,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What the journal holds of the authority's entities.
- *
- * @param numbers of the events, by entity, in their order
- * @param revisions declared, by Community
- * @param published all that was, in no order
- * @param addresses that were given
+ * The events of the authority's entities as read from the journal after a failover test.
+ * @param numbers the sequence numbers of the events of each entity, in order
+ * @param revisions the declared revisions of each Community
+ * @param published all published records, in no particular order
+ * @param addresses all allocated fabric addresses
  */
 record Books(
         Map<String, List<Long>> numbers,
@@ -72,7 +71,7 @@ record Books(
             case FabricEvent.AddressGiven(var _, var address) -> addresses.add(address);
             case NodeEvent.Published(var record) -> published.add(Word.Published.of(record));
             case FabricEvent _, NodeEvent _, ResourceEvent _, TunnelEvent _ -> {}
-            default -> throw new IOException("no event of an entity: " + row.getString(3));
+            default -> throw new IOException("not an entity event: " + row.getString(3));
         }
     }
 }

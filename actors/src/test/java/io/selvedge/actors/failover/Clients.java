@@ -28,15 +28,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * The clients of one cloud node, which change all the time what is wanted: some a Community each,
- * one the fabric as a whole. What is not answered they ask again, until it is.
+ * Generates load on one cloud node by continuously changing the desired state. Several clients each update one Community, and one client updates the whole fabric. A request that gets no reply is retried.
  */
 final class Clients {
     private static final int COMMUNITIES = 6;
     private static final Duration PACE = Duration.ofMillis(400);
     private static final Duration FEED_PACE = Duration.ofSeconds(1);
 
-    /** Of which a revision's members are made, one a bit. */
+    /**
+     * The number of revision bits that are encoded in the members of a Community, one member per set bit.
+     */
     private static final int BITS = 20;
 
     private final Entities entities;
@@ -48,7 +49,8 @@ final class Clients {
     private volatile boolean resting;
 
     /**
-     * @param node whose they are; two lives of it are two
+     * Creates the clients without starting them.
+     * @param node the name of the cloud node; the process id is appended, so that a restarted node uses different Communities
      */
     Clients(Entities entities, String node, Consumer<Word> says) {
         this.entities = entities;
@@ -63,7 +65,9 @@ final class Clients {
         repeat(FEED_PACE, new Feeding());
     }
 
-    /** They begin nothing more. */
+    /**
+     * Stops the clients from sending new requests.
+     */
     void rest() {
         resting = true;
     }
@@ -81,7 +85,9 @@ final class Clients {
                         TimeUnit.MILLISECONDS);
     }
 
-    /** Declares a Community with other members each time, its revision's. */
+    /**
+     * Repeatedly declares a Community, with members that encode the current revision.
+     */
     private final class Declaring implements Runnable {
         private final String community;
         private long revision = 1;
@@ -98,11 +104,11 @@ final class Clients {
                     new CommandEnvelope(community, new ResourceCommand.Declare(mandate, wanted));
             try {
                 var outcome = entities.send(envelope).toCompletableFuture().get();
-                // None when an ask before, whose answer was lost, had been heard.
+                // The event count is 0 if an earlier attempt succeeded but its reply was lost.
                 says.accept(new Word.Told(journaled(envelope.to()), outcome.decided(), revision));
                 revision++;
             } catch (ExecutionException unanswered) {
-                // The next run says the same.
+                // The next run retries the same command.
             } catch (InterruptedException ended) {
                 Thread.currentThread().interrupt();
             }
@@ -119,7 +125,9 @@ final class Clients {
         }
     }
 
-    /** Wants another fabric each time, against the clients of other nodes. */
+    /**
+     * Repeatedly applies a random desired state to the whole fabric, competing with the clients on other nodes.
+     */
     private final class Feeding implements Runnable {
         private final Random random = new Random();
         private final IntentReconciler feed =
@@ -131,14 +139,16 @@ final class Clients {
             try {
                 var _ = feed.fulfil(FedFabrics.wish(wishes));
             } catch (IntentReconciler.Unanswered again) {
-                // The next wish asks all of them, too.
+                // The next run reconciles all entities again.
             } catch (InterruptedException ended) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    /** The entities, as the feed's client hears them. */
+    /**
+     * Passes the reconciler's commands to the entities and reports each reply to the test.
+     */
     private final class Heard implements Entities {
         @Override
         public CompletionStage<Outcome> send(CommandEnvelope envelope) {

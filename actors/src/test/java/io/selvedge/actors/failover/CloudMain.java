@@ -28,11 +28,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * One cloud node with its clients, in a process of its own. Says {@link Word}s to standard output;
- * hears {@link Order}s by standard input, and ends with it.
+ * The main class of a cloud node process in the failover test, including its load clients. The process writes {@link Word} messages to standard output, reads {@link Order} lines from standard input, and exits when standard input is closed.
  */
 final class CloudMain {
-    /** What it may be told. */
+    /**
+     * A command that the test sends to the cloud node process.
+     */
     enum Order {
         LOAD,
         REST,
@@ -42,17 +43,23 @@ final class CloudMain {
 
     static final String FABRIC = "beijing";
 
-    /** Beside a place's stores. */
+    /**
+     * The name of the authority's key file, which is in the same directory as the node's TLS stores.
+     */
     static final String KEY = "authority.key";
 
-    /** For words alone: what others print goes to standard error. */
+    /**
+     * The original standard output, which is reserved for messages to the test. All other output is redirected to standard error.
+     */
     private static final PrintStream WORDS = System.out;
 
     private static final Duration BETWEEN_STATES = Duration.ofMillis(250);
 
     private CloudMain() {}
 
-    /** Arguments: folder, own address, port, journal, password file, then all addresses. */
+    /**
+     * Runs the cloud node. The arguments are the data directory, the node's address, the port, the journal URL and the password file, followed by the addresses of all cloud nodes.
+     */
     public static void main(String[] arguments) throws Exception {
         System.setOut(System.err);
         var folder = Path.of(arguments[0]);
@@ -85,7 +92,9 @@ final class CloudMain {
         Runtime.getRuntime().halt(0);
     }
 
-    /** Tries again until it can, as a cloud node does. */
+    /**
+     * Opens the journal, retrying until it succeeds, as a real cloud node does.
+     */
     private static Journal open(JournalSettings settings, Place place) {
         while (true) {
             try {

@@ -13,11 +13,15 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** The handle of a {@link CloudMain} that is killed, frozen and started again. */
+/**
+ * Controls a {@link CloudMain} child process, which the test can kill, freeze and restart.
+ */
 final class CloudProcess implements AutoCloseable {
     private static final Word.State NOTHING_YET = new Word.State(new TreeSet<>(), false);
 
-    /** What they have to say beside words, errors above all. */
+    /**
+     * The directory for the standard error output of the processes.
+     */
     private static final Path LOGS = Path.of("target", "failover");
 
     private final Place place;
@@ -40,7 +44,9 @@ final class CloudProcess implements AutoCloseable {
         return place.address().toString();
     }
 
-    /** Who is Up and answers, as this node said last. */
+    /**
+     * Returns the members that were Up and reachable in this node's latest state message.
+     */
     SortedSet<String> up() {
         return state.up();
     }
@@ -49,13 +55,17 @@ final class CloudProcess implements AutoCloseable {
         return state.owner();
     }
 
-    /** Makes it as if it had never been, until its next life. */
+    /**
+     * Kills the process and removes the reply times of its clients from the ledger.
+     */
     void kill() {
         process.destroyForcibly().onExit().join();
         ledger.ended(name());
     }
 
-    /** Starts it again after a kill. */
+    /**
+     * Starts the process again after a kill, and starts its load clients.
+     */
     void restart() throws IOException {
         process = fork();
         order(CloudMain.Order.LOAD);
@@ -105,7 +115,7 @@ final class CloudProcess implements AutoCloseable {
                 new ProcessBuilder(command)
                         .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
                         .start();
-        Thread.ofVirtual().name("words of " + name()).start(() -> listen(started));
+        Thread.ofVirtual().name("output of " + name()).start(() -> listen(started));
         return started;
     }
 
@@ -115,7 +125,7 @@ final class CloudProcess implements AutoCloseable {
                 Word.parse(line).ifPresent(this::receive);
             }
         } catch (IOException killed) {
-            // Its words end with it.
+            // The output ends when the process is killed.
         }
     }
 
@@ -132,7 +142,7 @@ final class CloudProcess implements AutoCloseable {
         try {
             int status = new ProcessBuilder("kill", "-" + name, pid).inheritIO().start().waitFor();
             if (status != 0) {
-                throw new IOException("kill -" + name + " " + pid + " gives " + status);
+                throw new IOException("kill -" + name + " " + pid + " exited with status " + status);
             }
         } catch (InterruptedException ended) {
             throw new UncheckedIOException(new IOException(ended));

@@ -13,11 +13,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** All that was said on the clients' side, and when it arrived here. Thread-safe. */
+/**
+ * Collects the replies and published records that the cloud node processes report, with the arrival time of each reply. Thread-safe.
+ */
 final class FailoverLedger {
     private static final String CLUSTER = EntityNames.prefix(EntityKind.CLUSTER);
 
-    /** Where a client asks, and whom: one that it asks all the time. */
+    /**
+     * A continuous stream of requests from the clients on one node to one entity.
+     */
     record Way(String node, String entity) {}
 
     private final Map<Way, List<Long>> answers = new HashMap<>();
@@ -42,12 +46,16 @@ final class FailoverLedger {
         }
     }
 
-    /** How many events clients know of, by entity. */
+    /**
+     * Returns the number of events that were acknowledged to clients, by entity.
+     */
     synchronized Map<String, Integer> decided() {
         return new TreeMap<>(decided);
     }
 
-    /** The declarations that clients know to be decided, by entity. */
+    /**
+     * Returns the declared revisions that were acknowledged to clients, by entity.
+     */
     synchronized Map<String, Set<Long>> revisions() {
         var copy = new TreeMap<String, Set<Long>>();
         revisions.forEach((entity, known) -> copy.put(entity, Set.copyOf(known)));
@@ -58,12 +66,16 @@ final class FailoverLedger {
         return Set.copyOf(published);
     }
 
-    /** A node's process ended, and its clients with it. */
+    /**
+     * Removes the request streams of a node whose process has exited.
+     */
     synchronized void ended(String node) {
         answers.keySet().removeIf(way -> way.node().equals(node));
     }
 
-    /** How many answers clients of a node had since a moment. */
+    /**
+     * Returns the number of replies that the clients on a node received after {@code since}, a {@link System#nanoTime} value.
+     */
     synchronized int answers(String node, long since) {
         return (int)
                 answers.entrySet().stream()
@@ -73,7 +85,9 @@ final class FailoverLedger {
                         .count();
     }
 
-    /** Where clients of these nodes ask, and were not answered since a moment. */
+    /**
+     * Returns the request streams of the given nodes that have had no reply after {@code since}. A node that has no stream yet is represented by a placeholder.
+     */
     synchronized Set<Way> unanswered(Set<String> nodes, long since) {
         var open = new HashSet<Way>();
         for (var node : nodes) {
@@ -88,7 +102,9 @@ final class FailoverLedger {
         return open;
     }
 
-    /** The longest silence on each way from some nodes, between a moment and now. */
+    /**
+     * Returns the longest interval without a reply for each request stream of the given nodes, from {@code from} until now.
+     */
     synchronized Map<Way, Duration> silences(Set<String> nodes, long from) {
         var silences = new HashMap<Way, Duration>();
         answers.forEach((way, times) -> {

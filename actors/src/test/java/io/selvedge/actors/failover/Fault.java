@@ -5,9 +5,13 @@ package io.selvedge.actors.failover;
 import io.selvedge.actors.failover.CloudMain.Order;
 import java.io.IOException;
 
-/** What befalls a node, and how it passes. */
+/**
+ * A fault that the failover test injects into a cloud node and later clears.
+ */
 enum Fault {
-    /** Its process is gone, and comes back when the others have taken over. */
+    /**
+     * The process is killed, and is restarted after the other nodes have taken over.
+     */
     KILLED {
         @Override
         void begin(CloudProcess node) {
@@ -19,7 +23,9 @@ enum Fault {
             node.restart();
         }
     },
-    /** Its process is gone, and comes back at once, as under a supervisor. */
+    /**
+     * The process is killed and restarted immediately, as a process supervisor would do.
+     */
     RESTARTED {
         @Override
         void begin(CloudProcess node) throws IOException {
@@ -30,7 +36,9 @@ enum Fault {
         @Override
         void end(CloudProcess node) {}
     },
-    /** Its cluster plane reaches nobody; the journal, and its clients, still reach it. */
+    /**
+     * The node is partitioned from the Akka cluster. It still reaches the journal, and its clients keep running.
+     */
     CUT {
         @Override
         void begin(CloudProcess node) throws IOException {
@@ -42,7 +50,9 @@ enum Fault {
             node.order(Order.HEAL);
         }
     },
-    /** It stands still, amid whatever it does, and goes on as if nothing had been. */
+    /**
+     * The process is suspended with SIGSTOP at an arbitrary point, and is later resumed.
+     */
     FROZEN {
         @Override
         void begin(CloudProcess node) throws IOException {

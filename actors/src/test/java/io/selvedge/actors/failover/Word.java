@@ -11,34 +11,36 @@ import io.selvedge.replication.record.SignedRecord;
 import java.util.Optional;
 import java.util.SortedSet;
 
-/** What a cloud node says to the test, one a line. */
-@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "word")
+/**
+ * A message from a cloud node process to the failover test, written as one line of JSON.
+ */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
 @JsonSubTypes({
     @JsonSubTypes.Type(name = "state", value = Word.State.class),
-    @JsonSubTypes.Type(name = "told", value = Word.Told.class),
+    @JsonSubTypes.Type(name = "reply", value = Word.Told.class),
     @JsonSubTypes.Type(name = "published", value = Word.Published.class)
 })
 sealed interface Word {
     JsonMapper JSON = new JsonMapper();
 
     /**
-     * How it is, several times a second.
-     *
-     * @param up who is Up and answers, as it sees them
-     * @param owner whether the Cluster lives here
+     * The current state of the cloud node, sent several times per second.
+     * @param up the members that this node sees as Up and reachable
+     * @param owner whether this node hosts the Fabric entity
      */
     record State(SortedSet<String> up, boolean owner) implements Word {}
 
     /**
-     * A client here was told that something is decided.
-     *
-     * @param entity as the journal has it
-     * @param events how many
-     * @param revision of the declaration that it asked for; 0 when it asked for something else
+     * A client on this node received a reply to a command.
+     * @param entity the persistence id of the entity
+     * @param events the number of events that the command caused
+     * @param revision the revision of the declared Community, or 0 for other commands
      */
     record Told(String entity, int events, long revision) implements Word {}
 
-    /** An entity here published a record. */
+    /**
+     * An entity on this node published a record.
+     */
     record Published(String slot, String version, String hash) implements Word {
         static Published of(SignedRecord record) {
             return new Published(
@@ -56,14 +58,16 @@ sealed interface Word {
         }
     }
 
-    /** Empty for what others print. */
+    /**
+     * Parses a line of process output. Returns empty if the line is not a complete message.
+     */
     static Optional<Word> parse(String line) {
         try {
-            return line.startsWith("{\"word\":")
+            return line.startsWith("{\"type\":")
                     ? Optional.of(JSON.readValue(line, Word.class))
                     : Optional.empty();
         } catch (JsonProcessingException torn) {
-            // By a kill: the client that was told is dead, too.
+            // A kill truncated the line, and also killed the client that received the reply.
             return Optional.empty();
         }
     }

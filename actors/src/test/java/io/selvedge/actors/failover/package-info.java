@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Three cloud nodes in processes of their own, under load, of which one after the other is killed,
- * cut off and frozen; and what must hold then. {@link
- * io.selvedge.actors.failover.AuthorityFailoverIT} is the way in.
+ * Failover tests that run three cloud nodes as separate processes under load, and kill, partition and freeze them in turn. Start reading at {@link io.selvedge.actors.failover.AuthorityFailoverIT}.
  */
 @NullMarked
 package io.selvedge.actors.failover;

@@ -26,7 +26,9 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** A node's grant carries the proof of its consent, if that was given to this authority. */
+/**
+ * Checks that a node's grant includes its proof of possession only if the proof was made for this authority.
+ */
 class GrantedPossessionTest {
     private static final Subject NODE = new Subject("beijing", "uid-1");
 

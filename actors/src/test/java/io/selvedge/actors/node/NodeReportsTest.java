@@ -33,7 +33,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a Node makes of its node's reports. */
+/**
+ * Tests how a Node entity journals the reports of its node and forwards them to the Tunnel entities.
+ */
 class NodeReportsTest {
     private static final Subject NODE = Subject.parse("beijing/uid-1");
     private static final Subject PEER = Subject.parse("beijing/uid-2");
@@ -90,7 +92,9 @@ class NodeReportsTest {
                 .isEqualTo(new Receipt.Journaled(1, 4));
     }
 
-    /** Ten thousand reports at once, and a Tunnel that does not answer: the disk holds the rest. */
+    /**
+     * The node sends 10,000 reports at once while the Tunnel entity does not reply. The reports that are not accepted stay in the node's outbox on disk.
+     */
     @Test
     void takesNoMoreThanItCanHoldUntilTunnelsHaveHeard() {
         var many = Collections.nCopies(10_000, tunnel(PEER)).toArray(Report[]::new);
@@ -121,7 +125,9 @@ class NodeReportsTest {
         assertThat(entity.outstanding(state)).isEmpty();
     }
 
-    /** Whatever a node says of whom, it is journaled, and harms nobody else. */
+    /**
+     * A report with an invalid peer is journaled, but must not affect any other entity.
+     */
     @Test
     void aTunnelThatCannotBeIsNotTold() {
         var impossible =
@@ -176,7 +182,9 @@ class NodeReportsTest {
         assertThat(event.understood()).isEqualTo(NOBODY);
     }
 
-    /** As Tunnels do; how many there were, with those that were told in turn. */
+    /**
+     * Acknowledges the commands as Tunnel entities would, including the commands that the acknowledgements trigger. Returns the total number of commands.
+     */
     private int answer(List<CommandEnvelope> told) {
         int heard = told.size();
         for (var envelope : told) {

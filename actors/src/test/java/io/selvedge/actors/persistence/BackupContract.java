@@ -35,7 +35,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A journal goes out of one database into another, of either kind, and nothing of it changes. */
+/**
+ * Checks that a journal can be exported from one database and imported into another, H2 or PostgreSQL, without any change.
+ */
 abstract class BackupContract {
     static final BackupHead HEAD =
             new BackupHead(
@@ -48,7 +50,9 @@ abstract class BackupContract {
 
     @TempDir Path folder;
 
-    /** An empty journal of its own at each call. */
+    /**
+     * Returns the settings of the source journal. Each call returns a new, empty journal.
+     */
     abstract JournalSettings from(Path folder) throws IOException;
 
     abstract JournalSettings to(Path folder) throws IOException;
@@ -76,7 +80,7 @@ abstract class BackupContract {
         assertThat(new String(export(to), StandardCharsets.UTF_8))
                 .isEqualTo(new String(backup, StandardCharsets.UTF_8));
         assertThat(new String(backup, StandardCharsets.UTF_8))
-                .as("people can read what happened")
+                .as("the backup is human-readable")
                 .contains("\"says\":{\"event\":\"address-given\",\"uid\":\"uid-1\"");
     }
 
@@ -117,7 +121,9 @@ abstract class BackupContract {
         assertThat(rows(export(to))).isEmpty();
     }
 
-    /** Snapshots, deleted events and what Akka writes for itself come along. */
+    /**
+     * The backup includes snapshots, deleted events and Akka's internal events.
+     */
     @Test
     void whatIsNoEventOfOursComesAlong() throws Exception {
         var from = from(folder.resolve("from"));
@@ -134,7 +140,9 @@ abstract class BackupContract {
         assertThat(rows(export(from))).isEqualTo(rows);
     }
 
-    /** What is persisted next comes after all that was imported. */
+    /**
+     * A newly persisted event is ordered after all imported events.
+     */
     @Test
     void theJournalGoesOnBehindWhatWasImported() throws Exception {
         var to = to(folder.resolve("to"));
@@ -151,7 +159,9 @@ abstract class BackupContract {
         assertThat(rows(export(to)).getLast().entity()).isEqualTo("Node|new");
     }
 
-    /** An old backup: the authority goes on above what the fabric holds of its lost future. */
+    /**
+     * After restoring an old backup, the authority publishes versions above those that the nodes received after the backup was taken.
+     */
     @Test
     void anAuthorityRestoredFromAnOldBackupRegressesNothing() throws Exception {
         var restoring = new Restoring(11);

@@ -7,11 +7,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A file and a server, both waiting for the disk, for measures. */
+/**
+ * Runs a benchmark against both H2 and PostgreSQL, with commits that are flushed to disk.
+ */
 final class BothDatabases {
     private BothDatabases() {}
 
-    /** Something to be measured on a database. */
+    /**
+     * A benchmark to run against one database.
+     */
     interface Measure {
         void on(String database, JournalSettings settings) throws Exception;
     }

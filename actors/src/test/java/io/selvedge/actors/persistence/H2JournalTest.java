@@ -32,12 +32,14 @@ class H2JournalTest extends JournalContract {
                         statement.executeQuery("SELECT node FROM authority_seat ORDER BY node")) {
             rows.next();
             assertThat(rows.getString(1)).isEqualTo("c1");
-            assertThat(rows.next()).as("the killed process had signed").isTrue();
+            assertThat(rows.next()).as("the killed process had registered itself").isTrue();
             assertThat(rows.getString(1)).isEqualTo("other");
         }
     }
 
-    /** As after a write that a full disk has refused. */
+    /**
+     * H2 closes its file in this way after a write fails because the disk is full.
+     */
     @Test
     void aFileThatH2HasClosedIsTold(@TempDir Path folder) throws Exception {
         var journal = open(folder);
@@ -47,7 +49,7 @@ class H2JournalTest extends JournalContract {
             connection.createStatement().execute("SHUTDOWN IMMEDIATELY");
             assertThat(journal.closedFile()).startsWith(folder);
         }
-        assertThat(journal.closedFile()).as("of one that was left").isNull();
+        assertThat(journal.closedFile()).as("after the journal was closed normally").isNull();
     }
 
     @Test
@@ -67,7 +69,9 @@ class H2JournalTest extends JournalContract {
         }
     }
 
-    /** As the threads of a connection pool are when an actor system ends under their writes. */
+    /**
+     * The threads of a connection pool are interrupted in this way when an actor system terminates during a write.
+     */
     @Test
     void anInterruptedWriterLeavesTheDatabaseToOthers(@TempDir Path folder) throws Exception {
         try (var journal = open(folder);
@@ -85,7 +89,9 @@ class H2JournalTest extends JournalContract {
         }
     }
 
-    /** Else an authority of 10,000 services spends half a core on hearing that nothing is new. */
+    /**
+     * Without a range condition on the tag table, an authority with 10,000 services spends half a CPU core on empty polls.
+     */
     @Test
     void aPollForNewEventsReadsNoOldTags(@TempDir Path folder) throws Exception {
         try (var journal = open(folder);

@@ -5,13 +5,17 @@ package io.selvedge.actors.persistence;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Another process that has a journal's file open, until it is ended. */
+/**
+ * A child process that keeps an H2 journal open until it is terminated.
+ */
 final class Holder {
     private static final String OPEN = "open";
 
     private Holder() {}
 
-    /** Returns when the other process has the file. */
+    /**
+     * Starts the process and blocks until it has opened the journal.
+     */
     static Process fork(Path folder) throws IOException {
         var java = Path.of(System.getProperty("java.home"), "bin", "java");
         var process =
@@ -28,14 +32,14 @@ final class Holder {
                 return process;
             }
         }
-        throw new IOException("the holder ended");
+        throw new IOException("the child process exited before it opened the journal");
     }
 
     public static void main(String[] arguments) throws Exception {
         var settings = new JournalSettings.H2(Path.of(arguments[0]));
         try (var _ = Journal.open(settings, TestJournals.alone("other"))) {
             System.out.println(OPEN);
-            // Ends when the parent does, too: then the pipe closes.
+            // The read also returns when the parent exits, because the pipe is closed.
             var _ = System.in.read();
         }
     }

@@ -43,7 +43,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What entities and projections rely on, whichever database the journal is. */
+/**
+ * The journal behaviour that entities and projections rely on, with both H2 and PostgreSQL.
+ */
 abstract class JournalContract {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final int EVENTS = 12;
@@ -76,7 +78,7 @@ abstract class JournalContract {
                         assertThat(numbers("SELECT sequence_number FROM snapshot"))
                                 .contains(10L)
                                 .hasSizeLessThan(3));
-        // What the snapshot covers is not needed again: recovery starts from the snapshot.
+        // Corrupt the events that the snapshot covers, to show that recovery does not read them.
         execute("UPDATE event_journal SET event_ser_id = -1 WHERE sequence_number <= 10");
         close();
         open(settings(folder));
@@ -139,7 +141,7 @@ abstract class JournalContract {
         var owner = kit.spawn(Counter.create("a"), "owner");
         var stale = kit.spawn(Counter.create("a"), "stale");
         assertThat(count(owner, "1").count()).isEqualTo(1);
-        assertThat(ask(stale, Get::new).count()).as("it has not seen the first").isBetween(0L, 1L);
+        assertThat(ask(stale, Get::new).count()).as("the stale owner may have missed the first event").isBetween(0L, 1L);
         assertThat(count(owner, "2").count()).isEqualTo(2);
         stale.tell(new Count("not twice", kit.system().ignoreRef()));
         kit.createTestProbe().expectTerminated(stale, PATIENCE);
@@ -188,7 +190,9 @@ abstract class JournalContract {
         return ProjectionBehavior.create(projection);
     }
 
-    /** Writes what it sees, and fails once after it has written. */
+    /**
+     * A projection handler that inserts a row for each event, and fails once after an insert.
+     */
     private static final class Seen
             extends JdbcHandler<
                     akka.projection.eventsourced.EventEnvelope<Counted>, JournalSession> {
@@ -210,7 +214,7 @@ abstract class JournalContract {
                 }
             });
             if (event.sequenceNr() == 7 && fails.getAndSet(false)) {
-                throw new IllegalStateException("once, as a test of the projection");
+                throw new IllegalStateException("injected projection failure");
             }
         }
     }

@@ -14,8 +14,7 @@ import java.util.ArrayList;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Events a second that entities persist, each answered before its entity's next, beside rows a
- * second that one connection inserts in batches of 400; on both databases, waiting for the disk.
+ * Measures how many events per second entities can persist, with one outstanding event per entity. As a baseline, it also measures how many rows per second one connection inserts in batches of 400. Runs on H2 and PostgreSQL, with commits that are flushed to disk.
  */
 final class JournalRate {
     private static final int ENTITIES = 200;
@@ -70,7 +69,9 @@ final class JournalRate {
         CompletableFuture.allOf(done.toArray(CompletableFuture[]::new)).join();
     }
 
-    /** Inserts rows, and waits for the disk after each batch. */
+    /**
+     * Inserts rows directly into the journal table, committing after each batch.
+     */
     static void raw(Journal journal, int rows, int bytes) throws SQLException {
         try (var connection = journal.reads().getConnection();
                 var insert =

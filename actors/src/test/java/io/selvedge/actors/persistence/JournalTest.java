@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who may open a journal, and what the others are told. */
+/**
+ * Tests which nodes may open a journal, and the error messages when opening is rejected.
+ */
 @Tag("postgres")
 class JournalTest {
     private static final Set<String> THREE = Set.of("c1", "c2", "c3");

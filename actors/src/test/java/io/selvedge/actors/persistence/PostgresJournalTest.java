@@ -38,7 +38,9 @@ class PostgresJournalTest extends JournalContract {
         return TestJournals.server(database, folder);
     }
 
-    /** A cloud node that froze, or whose machine is gone, holds the number of an event. */
+    /**
+     * A cloud node that freezes or loses its host during a transaction keeps the lock on an event's sequence number.
+     */
     @Test
     void whoStandsStillAmidATransactionHoldsNobodyUp() throws Exception {
         var settings = TestJournals.server(POSTGRES.newDatabase(), folder);
@@ -47,7 +49,7 @@ class PostgresJournalTest extends JournalContract {
                 var next = journal.reads().getConnection()) {
             frozen.setAutoCommit(false);
             assertThat(decideFirst(frozen, "frozen")).isEqualTo(1);
-            assertThat(decideFirst(next, "next")).as("once the other has lost it").isEqualTo(1);
+            assertThat(decideFirst(next, "next")).as("after the frozen transaction has timed out").isEqualTo(1);
             assertThatThrownBy(frozen::commit).isInstanceOf(SQLException.class);
         }
     }

@@ -27,7 +27,9 @@ class PostgresToH2BackupTest extends BackupContract {
         return TestJournals.server(POSTGRES.newDatabase(), Files.createDirectories(folder));
     }
 
-    /** An H2 file has one process, which is asked for the backup. */
+    /**
+     * Only one process can open an H2 file, so the export requests the backup from that process.
+     */
     @Test
     void aFileIsExportedWhileAnotherProcessHasItAndFilledWhenThatEnded() throws Exception {
         var to = to(folder.resolve("to"));
@@ -42,6 +44,6 @@ class PostgresToH2BackupTest extends BackupContract {
         } finally {
             holder.destroyForcibly().waitFor();
         }
-        assertThat(rows(export(to))).as("its socket is left").hasSize(lived().size());
+        assertThat(rows(export(to))).as("with a stale export socket left by the killed process").hasSize(lived().size());
     }
 }

@@ -24,10 +24,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Reports a second that Node entities take, of many nodes at once and each node's next batch when
- * its last is answered; of the node alone, and half of them of its tunnels, which journal them too.
- * Beside rows of the same size that one connection inserts in batches of 400. On both databases,
- * waiting for the disk.
+ * Measures how many reports per second the Node entities accept from many nodes, with one outstanding batch per node. One run has no tunnel reports. In a second run, half of the reports are tunnel reports, which the Tunnel entities also journal.
+ * <p>As a baseline, it measures how many rows of the same size one connection inserts in batches of 400. Runs on H2 and PostgreSQL, with commits that are flushed to disk.
  */
 final class ReportRate {
     private static final int NODES = 200;
@@ -56,7 +54,7 @@ final class ReportRate {
                     BothDatabases.perSecond(
                             REPORTS, () -> JournalRate.raw(journal, REPORTS, ROW_BYTES));
             System.out.printf(
-                    "%s: %.0f reports/s of %d nodes, %.0f with every other of a tunnel, %.0f rows/s inserted in batches of %d%n",
+                    "%s: %.0f reports/s from %d nodes, %.0f when half are tunnel" + " reports, %.0f rows/s inserted in batches of %d%n",
                     database, own, NODES, tunnels, raw, JournalRate.BATCH);
         }
     }
@@ -78,7 +76,7 @@ final class ReportRate {
                                         if (!receipt.equals(
                                                 new Receipt.Journaled(1, BATCHES * BATCH))) {
                                             throw new IllegalStateException(
-                                                    node + " got " + receipt);
+                                                    node + " received an unexpected receipt: " + receipt);
                                         }
                                     })
                             .toCompletableFuture());
@@ -92,7 +90,7 @@ final class ReportRate {
                 .thenApply(outcome -> {
                     var receipt = outcome.receipt();
                     if (receipt == null) {
-                        throw new IllegalStateException(node + " did not answer");
+                        throw new IllegalStateException(node + " received no receipt");
                     }
                     return receipt;
                 });

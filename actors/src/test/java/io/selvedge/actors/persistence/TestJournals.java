@@ -10,7 +10,9 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Settings and claims for tests. */
+/**
+ * Creates journal settings and {@link JournalModeCheck} values for tests.
+ */
 public final class TestJournals {
     private TestJournals() {}
 

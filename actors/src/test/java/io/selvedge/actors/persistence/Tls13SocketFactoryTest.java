@@ -23,7 +23,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 
-/** A server that speaks PostgreSQL up to the handshake, and then hangs up. */
+/**
+ * Checks that database connections require TLS 1.3. The fake server implements the PostgreSQL protocol up to the TLS handshake and then disconnects.
+ */
 class Tls13SocketFactoryTest {
     private static final int REQUEST_LENGTH = 8;
 

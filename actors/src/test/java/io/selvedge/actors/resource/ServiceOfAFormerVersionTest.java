@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Journals have services that were published in a scope of their own, which no edge keeps. */
+/**
+ * Tests the migration of services that an earlier version published in a per-service scope, which edge nodes do not replicate.
+ */
 class ServiceOfAFormerVersionTest {
     private static final String TILL = "shop/till";
     private static final IntentVersion MANDATE = new IntentVersion(1, 1);

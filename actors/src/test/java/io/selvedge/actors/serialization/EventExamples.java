@@ -45,7 +45,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** What the golden events say. Never change one: add another. */
+/**
+ * The example events that the golden files contain. Never change an existing example; add a new one instead.
+ */
 public final class EventExamples {
     private static final Subject EDGE1 = Subject.parse("beijing/uid-1");
     private static final Subject EDGE2 = Subject.parse("beijing/uid-2");
@@ -67,7 +69,9 @@ public final class EventExamples {
         return families().values().stream().flatMap(List::stream);
     }
 
-    /** Every event, by what its family was called in the first release. */
+    /**
+     * Returns all example events, grouped by the name that their event family had in the first release.
+     */
     static Map<String, List<Object>> families() {
         return Map.of(
                 "ClusterEvent", cluster(),
@@ -191,7 +195,9 @@ public final class EventExamples {
                 new TunnelEvent.Removed(account));
     }
 
-    /** All that a node may report. */
+    /**
+     * Returns one example of every report type.
+     */
     public static List<Report> reports() {
         return List.of(
                 new Report.Started(CAUSE),

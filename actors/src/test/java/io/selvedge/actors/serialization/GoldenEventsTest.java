@@ -36,8 +36,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every event as the first release writes it. The files never change; with {@code
- * -Dselvedge.golden.write=true} files that do not exist yet are written.
+ * Checks that every event is serialized exactly as in the first release. The golden files must never change. Run with {@code -Dselvedge.golden.write=true} to create missing files.
  */
 class GoldenEventsTest {
     private static final Path FOLDER = Path.of("src/test/resources/golden");
@@ -53,7 +52,9 @@ class GoldenEventsTest {
         KIT.shutdownTestKit();
     }
 
-    /** An event, and its golden file. */
+    /**
+     * An example event and the name of its golden file.
+     */
     record Golden(String name, Object event) {
         String text() throws IOException {
             return Files.readString(file(), UTF_8);
@@ -122,7 +123,9 @@ class GoldenEventsTest {
         assertThat(throughTheJournal(golden.event())).isEqualTo(golden.event());
     }
 
-    /** A row has the name that its class had when it was written. */
+    /**
+     * A journal row keeps the class name from the time when it was written, so old names must stay readable.
+     */
     @ParameterizedTest
     @MethodSource("manifests")
     void everyManifestIsReadForEver(String manifest, String name) throws IOException {
@@ -144,7 +147,7 @@ class GoldenEventsTest {
         var manifest = Serializers.manifestFor(serializer, golden.event());
 
         assertThat(manifests())
-                .as("add the line; and the former name, if it is one, to FormerNames")
+                .as("add the manifest to manifests.txt; if the class was renamed, add" + " its old name to ManifestMigration")
                 .anySatisfy(
                         noted -> assertThat(noted.get()).containsExactly(manifest, golden.name()));
     }
@@ -155,29 +158,31 @@ class GoldenEventsTest {
                 .map(line -> Arguments.of((Object[]) ("io.selvedge." + line).split(" ", 2)));
     }
 
-    /** As the first release writes them, behind every hundredth event. */
+    /**
+     * The snapshots are in the format of the first release, which writes one after every 100 events.
+     */
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
             textBlock =
                     """
-                    io.selvedge.actors.community.CommunityState$Unknown | {"state":"unknown",STAND}
-                    io.selvedge.actors.community.CommunityState$Wanted | {"state":"wanted",MANDATE,"community":{"name":"line","members":["beijing/uid-1"]},STAND}
-                    io.selvedge.actors.service.ServiceState$Removed | {"state":"removed",MANDATE,STAND}
-                    io.selvedge.actors.named.NamedState$Unknown | {"state":"unknown",STAND}
-                    io.selvedge.actors.named.NamedState$Wanted | {"state":"wanted",MANDATE,"community":{"name":"line","members":["beijing/uid-1"]},STAND}
-                    io.selvedge.actors.named.NamedState$Removed | {"state":"removed",MANDATE,STAND}
-                    io.selvedge.actors.resource.ResourceState$Unknown | {"state":"unknown",STAND}
-                    io.selvedge.actors.resource.ResourceState$Wanted | {"state":"wanted",MANDATE,"community":{"name":"line","members":["beijing/uid-1"]},STAND}
-                    io.selvedge.actors.resource.ResourceState$Removed | {"state":"removed",MANDATE,STAND}
+                    io.selvedge.actors.community.CommunityState$Unknown | {"state":"unknown",PUBLISHED}
+                    io.selvedge.actors.community.CommunityState$Wanted | {"state":"wanted",INTENT_VERSION,"community":{"name":"line","members":["beijing/uid-1"]},PUBLISHED}
+                    io.selvedge.actors.service.ServiceState$Removed | {"state":"removed",INTENT_VERSION,PUBLISHED}
+                    io.selvedge.actors.named.NamedState$Unknown | {"state":"unknown",PUBLISHED}
+                    io.selvedge.actors.named.NamedState$Wanted | {"state":"wanted",INTENT_VERSION,"community":{"name":"line","members":["beijing/uid-1"]},PUBLISHED}
+                    io.selvedge.actors.named.NamedState$Removed | {"state":"removed",INTENT_VERSION,PUBLISHED}
+                    io.selvedge.actors.resource.ResourceState$Unknown | {"state":"unknown",PUBLISHED}
+                    io.selvedge.actors.resource.ResourceState$Wanted | {"state":"wanted",INTENT_VERSION,"community":{"name":"line","members":["beijing/uid-1"]},PUBLISHED}
+                    io.selvedge.actors.resource.ResourceState$Removed | {"state":"removed",INTENT_VERSION,PUBLISHED}
                     """)
     void snapshotsOfNamedRecordsAreReadForEver(String manifest, String text)
             throws NotSerializableException {
         var written =
                 text.replace(
-                                "STAND",
+                                "PUBLISHED",
                                 "\"stand\":{\"epoch\":1,\"sequence\":9,\"found\":0,\"records\":{}}")
-                        .replace("MANDATE", "\"mandate\":{\"epoch\":1,\"revision\":7}");
+                        .replace("INTENT_VERSION", "\"mandate\":{\"epoch\":1,\"revision\":7}");
         var serialization = SerializationExtension.get(KIT.system());
         int serializer = serialization.serializerFor(ResourceState.class).identifier();
         var state = serialization.deserialize(written.getBytes(UTF_8), serializer, manifest).get();
@@ -187,7 +192,9 @@ class GoldenEventsTest {
         assertThat(new String(serialization.serialize(state).get(), UTF_8)).isEqualTo(written);
     }
 
-    /** Snapshots: every state that a fabric's life leads to comes back as it was. */
+    /**
+     * Every entity state of the sample fabric must survive a round trip as a snapshot.
+     */
     @Test
     void theSerializerOfTheJournalKeepsStates() {
         var authority = Journals.lived();

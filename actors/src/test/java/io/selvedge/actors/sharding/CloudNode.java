@@ -27,7 +27,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A cloud node with the settings and the sharding that ship, whose wires can be cut. */
+/**
+ * A cloud node for tests that uses the production cluster and sharding settings, and that can be partitioned from the other nodes.
+ */
 public final class CloudNode {
     public final Journal journal;
     public final Sharding sharding;
@@ -36,7 +38,9 @@ public final class CloudNode {
     private volatile @Nullable ActorSystem system;
     private volatile boolean isCut;
 
-    /** Starts it. */
+    /**
+     * Creates and starts the node.
+     */
     public CloudNode(Place place, Journal journal, Sharding sharding) {
         this.place = place;
         this.journal = journal;
@@ -62,7 +66,9 @@ public final class CloudNode {
         return current;
     }
 
-    /** The addresses of those who are Up and answer, as this node sees it. */
+    /**
+     * Returns the addresses of the members that this node sees as Up and reachable.
+     */
     public SortedSet<String> up() {
         return plane.members().stream()
                 .filter(member -> member.status().equals("Up") && member.reachable())
@@ -71,7 +77,9 @@ public final class CloudNode {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Cuts this node's cluster plane off from all others, both ways, also when it starts anew. */
+    /**
+     * Blocks Akka cluster traffic between this node and all others, in both directions. The partition persists if the actor system restarts.
+     */
     public void cut() {
         isCut = true;
         place.all().forEach(other -> throttle(other, Blackhole$.MODULE$));
@@ -92,7 +100,9 @@ public final class CloudNode {
         }
     }
 
-    /** The sharding that ships, in a system whose wires can be cut. */
+    /**
+     * Wraps the production sharding component and enables Artery's test mode, which allows traffic to be blocked.
+     */
     private final class Watched implements ClusterComponent {
         @Override
         public Config settings() {

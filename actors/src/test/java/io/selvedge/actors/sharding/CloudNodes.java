@@ -14,7 +14,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Cloud nodes on loopback in one JVM, over TLS, with the settings that ship. */
+/**
+ * Runs several cloud nodes in one JVM, on loopback addresses, with TLS and the production settings.
+ */
 final class CloudNodes implements AutoCloseable {
     static final Bytes SEAL_KEY = Bytes.ofHex("5e".repeat(32));
 
@@ -25,7 +27,9 @@ final class CloudNodes implements AutoCloseable {
         places = Place.onLoopback("127.0.79.", count, folder);
     }
 
-    /** Starts all of them with a journal, and waits until they are one cluster. */
+    /**
+     * Starts all nodes with the given journal, and waits until they form one cluster.
+     */
     List<CloudNode> start(JournalSettings settings, List<ShardedKind<?>> kinds) throws Exception {
         for (var place : places) {
             var journal = Journal.open(settings, place.claim());

@@ -15,7 +15,9 @@ import io.selvedge.actors.persistence.Journaled;
 import io.selvedge.actors.persistence.Slice;
 import java.util.Set;
 
-/** The smallest entity there is: it counts, each cause once, and says what it has counted. */
+/**
+ * A minimal event-sourced entity for tests that increments a counter and replies with its state.
+ */
 public final class Counter
         extends EventSourcedBehavior<Counter.Command, Counter.Counted, Counter.State> {
     public static final EntityTypeKey<Command> KEY = EntityTypeKey.create(Command.class, "Counter");
@@ -23,7 +25,9 @@ public final class Counter
 
     public sealed interface Command extends HmacMessage {}
 
-    /** Counts, unless {@code cause} is the last that was counted. */
+    /**
+     * Increments the counter, unless {@code cause} equals the cause of the previous increment.
+     */
     public record Count(String cause, ActorRef<State> replyTo) implements Command {}
 
     public record Get(ActorRef<State> replyTo) implements Command {}

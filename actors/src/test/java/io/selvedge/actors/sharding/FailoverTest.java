@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three cloud nodes with a PostgreSQL, one of which is cut off, ends, and comes back. */
+/**
+ * Tests sharding failover with three cloud nodes and a PostgreSQL journal. One node is partitioned, downs itself, restarts and rejoins.
+ */
 @Tag("slow")
 class FailoverTest {
     private static final int PROMISED_SECONDS = 25;
@@ -47,8 +49,8 @@ class FailoverTest {
             var cutSystem = first.system();
             first.cut();
             long cutAt = System.nanoTime();
-            // The old owners do not know yet: what they still accept must not be lost, nor be
-            // twice.
+            // The old owners have not detected the partition yet. Commands that they still accept
+            // must be neither lost nor applied twice.
             var oldOwner = new ArrayList<Optional<State>>();
             IDS.forEach(id -> oldOwner.add(tryCount(first, id, "during")));
             for (var id : IDS) {
@@ -56,11 +58,11 @@ class FailoverTest {
             }
             var took = Duration.ofNanos(System.nanoTime() - cutAt);
             System.out.printf(
-                    "FIGURE all entities answer %.1f s after the cut (promise %d)%n",
+                    "FIGURE all entities reply %.1f s after the partition (target %d s)%n",
                     took.toMillis() / 1e3, PROMISED_SECONDS);
             assertThat(oldOwner).anySatisfy(answer -> assertThat(answer).isPresent());
 
-            // It has ended itself and started anew, alone: it must not form a cluster of its own.
+            // The partitioned node downs itself and restarts. It must not form a separate cluster.
             await().atMost(Duration.ofSeconds(60))
                     .until(() ->
                             !first.system().equals(cutSystem) && !first.plane.uptime().isZero());
@@ -68,7 +70,7 @@ class FailoverTest {
                     .atMost(Duration.ofSeconds(12))
                     .until(() -> first.plane.members().isEmpty());
             first.heal();
-            await("the node that was cut off is a member again")
+            await("the partitioned node to rejoin the cluster")
                     .atMost(Duration.ofSeconds(60))
                     .until(() -> first.up().size() == 3 && second.up().size() == 3);
             for (var id : IDS) {
@@ -79,7 +81,9 @@ class FailoverTest {
         }
     }
 
-    /** Asks again until it is answered, as every caller does: the command is idempotent. */
+    /**
+     * Retries the command until it gets a reply, as real callers do. The command is idempotent.
+     */
     private static State countAt(CloudNode node, String id, String cause) {
         return await().atMost(Duration.ofSeconds(60))
                 .until(() -> tryCount(node, id, cause), Optional::isPresent)

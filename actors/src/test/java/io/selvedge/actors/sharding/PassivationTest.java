@@ -37,7 +37,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entities leave memory and come back, also those that do not hear that they shall leave. */
+/**
+ * Checks that idle entities are passivated and restarted on demand, even if they ignore the stop signal.
+ */
 class PassivationTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final Duration ASK = Duration.ofSeconds(3);
@@ -48,7 +50,7 @@ class PassivationTest {
     private final AtomicInteger births = new AtomicInteger();
     private Journal journal;
 
-    @SuppressWarnings("NullAway.Init") // each test starts with start()
+    @SuppressWarnings("NullAway.Init") // each test calls start() first
     private ActorSystem<Void> system;
 
     @BeforeEach
@@ -78,7 +80,8 @@ class PassivationTest {
         var sharding = start(kind);
         count(sharding, kind, "1");
         await().atMost(PATIENCE).until(() -> inMemory(kind) == 0);
-        // Where a recovery takes longer than IDLE, one question sees several births.
+        // If recovery takes longer than the idle timeout, one request can start the entity several
+        // times.
         var before = births.get();
         assertThat(count(sharding, kind, "2").count()).isEqualTo(2);
         assertThat(births).hasValueGreaterThan(before);
@@ -128,8 +131,7 @@ class PassivationTest {
     }
 
     /**
-     * An entity that hears all but the message that ends it: as after a restart at the wrong
-     * moment.
+     * Wraps an entity so that it ignores the stop signal, which can happen if the entity restarts while it is being passivated.
      */
     private static Behavior<Counter.Command> deaf(Behavior<Counter.Command> entity) {
         return Behaviors.intercept(Deaf::new, entity);
@@ -157,7 +159,9 @@ class PassivationTest {
         }
     }
 
-    /** How many entities are in memory. */
+    /**
+     * Returns the number of entities in memory.
+     */
     private int inMemory(ShardedKind<Counter.Command> kind) {
         var state =
                 AskPattern.<ClusterShardingQuery, CurrentShardRegionState>ask(

@@ -21,14 +21,15 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * Where a cloud node is.
- *
- * @param all addresses of the cluster's cloud nodes, which share one port
+ * The address, port and TLS stores of a cloud node in a test.
+ * @param all the addresses of all cloud nodes of the cluster, which use the same port
  */
 public record Place(IpAddress address, List<IpAddress> all, int port, TlsStores stores) {
     private static final Instant TODAY = Instant.parse("2026-11-22T12:00:00Z");
 
-    /** Places for several, with a free port and keys of their own. */
+    /**
+     * Returns {@code count} locations on loopback addresses, with a common free port and a separate TLS key for each node.
+     */
     public static List<Place> onLoopback(String prefix, int count, Path folder) throws IOException {
         var random = new SecureRandom();
         var authority = CertificateAuthority.create("test", TODAY, random);
@@ -48,7 +49,9 @@ public record Place(IpAddress address, List<IpAddress> all, int port, TlsStores 
         return places;
     }
 
-    /** To share a journal with the others. */
+    /**
+     * Returns the mode check with which this node shares a journal with the other nodes.
+     */
     public JournalModeCheck claim() {
         var names = all.stream().map(IpAddress::toString).toList();
         return new JournalModeCheck("fabric-1", address.toString(), new TreeSet<>(names));

@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What a Tunnel journals of what its ends tell. */
+/**
+ * Tests which events a Tunnel entity journals for the reports from the two ends of its tunnel.
+ */
 class TunnelEntityTest {
     private static final Subject ONE = Subject.parse("beijing/uid-1");
     private static final Subject OTHER = Subject.parse("beijing/uid-2");
@@ -35,7 +37,7 @@ class TunnelEntityTest {
         assertThat(hear(ONE, Stage.PLANNED, Stage.REMOVED, Stage.REMOVED))
                 .extracting(Object::getClass)
                 .containsExactly(TunnelEvent.Planned.class, TunnelEvent.Removed.class);
-        assertThat(hear(OTHER, Stage.REMOVED)).as("by the other's own word").isEmpty();
+        assertThat(hear(OTHER, Stage.REMOVED)).as("the other end never reported the tunnel").isEmpty();
     }
 
     @Test
@@ -46,7 +48,7 @@ class TunnelEntityTest {
 
     @Test
     void whatCarriedOnceAndIsFoundToCarryNothingIsLost() {
-        rule = Cause.found("nothing carries");
+        rule = Cause.found("no healthy path");
 
         assertThat(hear(ONE, Stage.PLANNED, Stage.PLANNED))
                 .hasOnlyElementsOfType(TunnelEvent.Planned.class);

@@ -36,23 +36,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What leads to what on a node, as a state machine: what one part learns, another has to act on.
- *
+ * The state machine that coordinates a node's components. It turns each event from one component ({@link NodeInput}) into actions for the others ({@link NodeEffect}).
  * <pre>
- *  records ──Believed──> plan ──Reconcile──> machine ──MachineHolds──> paths ──PathsSeen──> gossip
- *                                               ^                        │          near peers,
- *                                               └─────MachineDoubted─────┘            sightings
+ * records --ViewUpdated--> plan --Reconcile--> host --PlanApplied--> paths --PathsObserved--> gossip
+ *                                               ^                      |
+ *                                               +----DriftSuspected----+
  * </pre>
- *
- * What changes on the way is reported. A part that was restarted has forgotten what it was told, so
- * all is told again; the others shrug.
- *
- * <p>Owned by one thread. Its effects may be done by others, for none rests on another.
+ * <p>Plan and path changes are also reported to the authority. A restarted component has lost its state, so the current state is then sent to all components again; the others ignore the duplicates.
+ * <p>Not thread-safe. The effects do not depend on each other, so they may be executed on other threads.
  */
 public final class NodeCore {
     /**
-     * Between two {@link NodeInput.PublishDue}. Not sooner, for what a full disk did not take it
-     * does not take now, and to try costs gossip a restart.
+     * The interval between {@link NodeInput.PublishDue} events. It is long because a write that failed on a full disk is likely to fail again, and each failed attempt restarts gossip.
      */
     public static final Duration PUBLISH_AGAIN = Duration.ofMinutes(1);
 
@@ -77,34 +72,40 @@ public final class NodeCore {
     private SortedSet<Subject> near = new TreeSet<>();
 
     /**
-     * Begins knowing nothing.
-     *
-     * @param planner the plan of each view that comes, as {@link
-     *     io.selvedge.plan.IncrementalPlanner}
-     * @param interval between two looks at a machine that holds its plan
-     * @param backoff between two passes that fail
+     * Creates a core without a view or a plan.
+     * @param planner computes the plan for each new view, for example {@link io.selvedge.plan.IncrementalPlanner}
+     * @param interval the time between drift checks once the plan is applied
+     * @param backoff the retry delay after a failed reconcile pass
      */
     public NodeCore(Function<View, Plan> planner, Duration interval, Backoff backoff) {
         this.planner = planner;
         this.machine = new ReconcileScheduler(interval, backoff, effects::add);
     }
 
-    /** What is believed; null before the fabric's settings are known. */
+    /**
+     * Returns the current view, or null until the fabric settings are known.
+     */
     public @Nullable View believed() {
         return view;
     }
 
-    /** The plan of what is believed; null before the fabric's settings are known. */
+    /**
+     * Returns the plan for the current view, or null until the fabric settings are known.
+     */
     public @Nullable Plan planned() {
         return machine.wanted();
     }
 
-    /** The plan that the machine was last brought to. */
+    /**
+     * Returns the plan that was last applied to the host, or null if no plan has been applied yet.
+     */
     public @Nullable Plan held() {
         return machine.held();
     }
 
-    /** What follows from what happened. */
+    /**
+     * Handles one event and returns the actions that the caller must execute.
+     */
     public List<NodeEffect> on(NodeInput input) {
         switch (input) {
             case NodeInput.Believed(var view) -> believe(view);
@@ -175,7 +176,7 @@ public final class NodeCore {
 
     private void believe(View believed) {
         if (believed.settings() == null) {
-            return; // Nothing is known: what stands is closed, and stays.
+            return; // No settings yet: leave the host's fail-closed state unchanged.
         }
         view = believed;
         note(chronicle.heardIn(believed.epoch()));
@@ -186,7 +187,7 @@ public final class NodeCore {
     }
 
     /**
-     * Not before the services are read: the rules that a former process left are better than none.
+     * Requests an update of the service rules, but only once the services have been loaded. Until then, the rules left by the previous process are better than none.
      */
     private void serve() {
         var plan = machine.held();

@@ -23,107 +23,144 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What a node is to do next, and which part of it. Parts may be told the same again. */
+/**
+ * An action that {@link NodeCore} asks one of the node's components to execute. Components must tolerate receiving the same action more than once.
+ */
 public sealed interface NodeEffect {
     /**
-     * For the machine: one pass of the reconciler. It ends with {@link NodeInput.MachineHolds} or
-     * {@link NodeInput.MachineFailed}, and none begins before it has ended.
+     * Runs one reconcile pass that applies the plan to the host. The pass ends with {@link NodeInput.PlanApplied}, {@link NodeInput.PlanPartlyApplied} or {@link NodeInput.ReconcileFailed}, and no other pass starts before then.
      */
     record Reconcile(Plan plan, Pass kind) implements NodeEffect {}
 
-    /** What a pass is for. */
+    /**
+     * The purpose of a reconcile pass.
+     */
     enum Pass {
-        /** The machine has not held this plan yet. */
+        /**
+         * Applies a plan that has not been fully applied to the host yet.
+         */
         CHANGE,
-        /** It has, so any difference is tampering. */
+        /**
+         * Rechecks a plan that is already applied. Any difference on the host was made by another program.
+         */
         DRIFT,
         /**
-         * It holds the same for other reasons, and nobody doubts that: there is nothing to look at.
+         * Records a plan that has the same resources as the applied plan and differs only in details such as their reasons. No drift is suspected, so the host is not inspected.
          */
         REASONS
     }
 
-    /** {@link NodeInput.LookDue} is to come after this pause; a later one takes its place. */
+    /**
+     * Schedules {@link NodeInput.ResyncDue} after the delay, replacing any previously scheduled resync.
+     */
     record LookAfter(Duration pause) implements NodeEffect {}
 
-    /** For the paths: the machine holds this plan now. */
+    /**
+     * Gives the path controller the plan that has just been applied to the host.
+     */
     record KeepPaths(Plan plan) implements NodeEffect {}
 
     /**
-     * For people: what is believed now leads to no plan, so the last one stays.
-     *
-     * @param why null when there is a plan again
+     * Reports to the operator that no plan could be computed from the current view, so the previous plan remains in effect.
+     * @param error the cause, or null to clear the fault because planning works again
      */
     record Unplanned(@Nullable RuntimeException why) implements NodeEffect {}
 
     /**
-     * For the services: all that their rules rest on.
-     *
-     * @param plan that the machine holds, so that the filter stands before them
+     * Gives the service controller all inputs for the service load-balancing rules.
+     * @param plan the plan that is already applied to the host, so that the packet filter is in place before the service rules
      */
     record KeepServices(
             Services services, View view, Plan plan, Map<Subject, FlapDamping.Probed> peers)
             implements NodeEffect {}
 
-    /** For gossip: what the node says of itself. */
+    /**
+     * Publishes a record about the local node through gossip.
+     */
     record Say(Payload payload) implements NodeEffect {}
 
-    /** For people: by prefix of the host's own network, the one of the fabric that it lies in. */
+    /**
+     * Warns the operator about address overlaps. The map contains each affected prefix of the host's network and the fabric prefix that it overlaps.
+     */
     record Overlapping(SortedMap<Cidr, Cidr> prefixes) implements NodeEffect {
         public Overlapping {
             prefixes = new TreeMap<>(prefixes);
         }
     }
 
-    /** For the paths: their routes may have been changed by somebody else. */
+    /**
+     * Asks the path controller to recheck its routes, because another program may have changed them.
+     */
     record DoubtPaths() implements NodeEffect {}
 
-    /** For the paths: the direct one to this peer may be dead. */
+    /**
+     * Asks the path controller to recheck the direct path to a peer, because the path may be down.
+     */
     record DoubtPath(Subject peer) implements NodeEffect {}
 
-    /** For gossip: this peer is to hear that the direct path to it was left. */
+    /**
+     * Notifies a peer through gossip that this node has fallen back from the direct path to the relay.
+     */
     record TellDetour(Subject peer) implements NodeEffect {}
 
-    /** For the paths: larger packets than these do not pass to a peer; 0 when all do. */
+    /**
+     * Sets the path MTU for a peer, in bytes. An MTU of 0 removes the limit.
+     */
     record LimitPath(IpAddress peer, int mtu) implements NodeEffect {}
 
-    /** For the paths: what {@link NodeInput.ForwardingProbed} says. */
+    /**
+     * Forwards the result in a {@link NodeInput.ForwardingProbed} event to the path controller.
+     */
     record JudgeConnector(IpAddress connector, boolean answered) implements NodeEffect {}
 
-    /** For gossip and reports: the machine has this address, datagrams can be sent from it. */
+    /**
+     * Notifies gossip and reporting that the host has its fabric address, so they can bind their sockets to it.
+     */
     record Bind(IpAddress address) implements NodeEffect {}
 
-    /** For gossip and reports: the peers that can be reached now. */
+    /**
+     * Gives gossip and reporting the set of peers that are currently reachable.
+     */
     record Reach(SortedSet<Subject> peers) implements NodeEffect {
         public Reach {
             peers = new TreeSet<>(peers);
         }
     }
 
-    /** For gossip, on a connector: from where peers come. */
+    /**
+     * Gives gossip on a connector the source endpoints from which its peers connect.
+     */
     record Sight(SortedMap<Subject, ObservedEndpoint> peers) implements NodeEffect {
         public Sight {
             peers = new TreeMap<>(peers);
         }
     }
 
-    /** For gossip: what the authority on this node has published. */
+    /**
+     * Distributes through gossip the records that the authority on this node has published.
+     */
     record Publish(Collection<SignedRecord> records) implements NodeEffect {
         public Publish {
             records = List.copyOf(records);
         }
     }
 
-    /** For reports: by whom they may be taken. */
+    /**
+     * Gives reporting the current view, which determines the nodes that may receive reports.
+     */
     record Believe(View view) implements NodeEffect {}
 
-    /** For reports: what there is to tell the authority. */
+    /**
+     * Adds reports for the authority to the outbox.
+     */
     record Note(List<Report> reports) implements NodeEffect {
         public Note {
             reports = List.copyOf(reports);
         }
     }
 
-    /** For the cluster plane, which has an address now: who may be in it. */
+    /**
+     * Gives the Akka cluster manager the current view, which determines the nodes that may be members. Emitted only after the host has its fabric address.
+     */
     record Join(View view) implements NodeEffect {}
 }

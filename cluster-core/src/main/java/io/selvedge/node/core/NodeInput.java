@@ -20,15 +20,23 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 
-/** What happened on a node that may lead to something else on it. */
+/**
+ * An event from one of the node's components that {@link NodeCore} handles.
+ */
 public sealed interface NodeInput {
-    /** What the records say now. */
+    /**
+     * The node has derived a new view from its records.
+     */
     record Believed(View view) implements NodeInput {}
 
-    /** The services that the records say now. */
+    /**
+     * The set of services in the node's records has changed.
+     */
     record Served(Services services) implements NodeInput {}
 
-    /** What probes say of all peers, whenever that is something else. */
+    /**
+     * The health or latency of a peer has changed. The map contains the probe results of all peers.
+     */
     record Probed(Map<Subject, FlapDamping.Probed> peers) implements NodeInput {
         public Probed {
             peers = Map.copyOf(peers);
@@ -36,10 +44,8 @@ public sealed interface NodeInput {
     }
 
     /**
-     * The peers that have answered a probe since their packets take a relay, whenever these are
-     * others.
-     *
-     * @param paths the {@link PeerPath#sinceMillis} of each
+     * The set of verified relayed paths has changed. A relayed path is verified once the peer has answered a probe since traffic moved to the relay.
+     * @param paths the {@link PeerPath#sinceMillis} of each verified path, by peer
      */
     record RelaysProven(Map<Subject, Long> paths) implements NodeInput {
         public RelaysProven {
@@ -47,71 +53,102 @@ public sealed interface NodeInput {
         }
     }
 
-    /** The node has something else to say of itself. */
+    /**
+     * A record that the node publishes about itself has new content.
+     */
     record Said(Payload payload) implements NodeInput {}
 
-    /** The prefixes of the host's own network, outside of the fabric. */
+    /**
+     * The prefixes or routes of the host's own (underlay) network have been read and may have changed.
+     */
     record Surrounded(HostNetwork underlay) implements NodeInput {}
 
-    /** A {@link NodeEffect.Reconcile} has ended well: the machine holds the plan. */
+    /**
+     * A {@link NodeEffect.Reconcile} pass has succeeded, so the host matches the plan.
+     */
     record MachineHolds(Plan plan) implements NodeInput {}
 
     /**
-     * A {@link NodeEffect.Reconcile} has ended, and the machine is closed as planned, but something
-     * that it opens failed: a tunnel's daemon, say. The others serve.
+     * A {@link NodeEffect.Reconcile} pass has applied the fail-closed rules of the plan, but a later stage failed, for example an IKE daemon. The other stages are working.
      */
     record MachineHoldsPart(Plan plan) implements NodeInput {}
 
-    /** A {@link NodeEffect.Reconcile} has ended before the machine held its plan. */
+    /**
+     * A {@link NodeEffect.Reconcile} pass has failed before the plan was applied.
+     */
     record MachineFailed() implements NodeInput {}
 
-    /** The machine may have lost what it was given: somebody changed routes, say. */
+    /**
+     * The host may no longer match the applied plan, for example because another program changed the routes.
+     */
     record MachineDoubted() implements NodeInput {}
 
-    /** The pause of the last {@link NodeEffect.LookAfter} is over. */
+    /**
+     * The delay of the last {@link NodeEffect.ScheduleResync} has elapsed.
+     */
     record LookDue() implements NodeInput {}
 
-    /** The largest packet that passes to a peer was found; 0 when the device's own does. */
+    /**
+     * The path MTU to a peer has been measured, in bytes. An MTU of 0 means that the tunnel device's full MTU works.
+     */
     record PathLimited(IpAddress peer, int mtu) implements NodeInput {}
 
-    /** A probe that one of several connectors had to forward, by that one's fabric address. */
+    /**
+     * A probe that tests whether a connector forwards traffic has completed. Used in fabrics with several connectors; the connector is identified by its fabric address.
+     */
     record ForwardingProbed(IpAddress connector, boolean answered) implements NodeInput {}
 
-    /** Which addresses of {@link io.selvedge.plan.CloudPlan#connector} answer no more. */
+    /**
+     * The set of addresses in {@link io.selvedge.plan.CloudPlan#connectorAddresses} that no longer answer probes has changed.
+     */
     record ConnectorSilent(Set<IpAddress> addresses) implements NodeInput {
         public ConnectorSilent {
             addresses = Set.copyOf(addresses);
         }
     }
 
-    /** Which connectors answer by TCP, and not by UDP. */
+    /**
+     * The set of connectors that respond over TCP but not over UDP has changed.
+     */
     record UdpBlocked(Set<Subject> connectors) implements NodeInput {
         public UdpBlocked {
             connectors = Set.copyOf(connectors);
         }
     }
 
-    /** The connectors whose main IKE daemon answers, and not this node's worker. */
+    /**
+     * The set of connectors whose main IKE daemon responds, but whose IKE worker for this node does not, has changed.
+     */
     record WorkersAway(Set<Subject> connectors) implements NodeInput {
         public WorkersAway {
             connectors = Set.copyOf(connectors);
         }
     }
 
-    /** By which uplink tunnels are to go. */
+    /**
+     * The choice of uplink for the node's tunnels has changed.
+     */
     record Steered(UplinkChoice way) implements NodeInput {}
 
-    /** The paths of a plan were looked at, and what was to be done for them was done. */
+    /**
+     * The path controller has polled the paths of a plan and executed the resulting actions.
+     */
     record PathsSeen(Plan plan, ObservedPaths observed, SortedMap<String, PeerPath> paths)
             implements NodeInput {}
 
-    /** This node has left its direct path to a peer. */
+    /**
+     * This node has fallen back from its direct path to a peer to the relay.
+     */
     record Detoured(Subject peer) implements NodeInput {}
 
-    /** A peer has left its direct path to this node. */
+    /**
+     * A peer has announced that it fell back from its direct path to this node to the relay.
+     */
     record DetourHeard(Subject peer) implements NodeInput {}
 
-    /** The authority on this node has published. */
+    /**
+     * The authority that runs on this node has published records.
+     */
     record Published(Collection<SignedRecord> records) implements NodeInput {
         public Published {
             records = List.copyOf(records);
@@ -119,15 +156,18 @@ public sealed interface NodeInput {
     }
 
     /**
-     * Reports were acknowledged, and few wait.
-     *
-     * @param whole whether none was dropped since the last time
+     * Reports have been acknowledged, and the outbox has room for more.
+     * @param lossless whether no report was dropped since the previous event of this type
      */
     record ReportsDelivered(boolean whole) implements NodeInput {}
 
-    /** That {@link NodeCore#PUBLISH_AGAIN} went by. */
+    /**
+     * The interval {@link NodeCore#REPUBLISH_INTERVAL} has elapsed.
+     */
     record PublishDue() implements NodeInput {}
 
-    /** One of its parts has started, or was restarted, and knows nothing yet. */
+    /**
+     * A component of the node has started or restarted, and needs the current state.
+     */
     record PartStarted() implements NodeInput {}
 }

@@ -10,9 +10,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When the machine is brought to which plan: one pass at a time, and after it the latest plan; all
- * others between are never tried. What failed is tried again, later and later; what stands is
- * looked at every interval.
+ * Decides when to reconcile the host, and with which plan. Only one pass runs at a time, and the next pass uses the latest plan, skipping intermediate ones. Failed passes are retried with exponential backoff, and an applied plan is checked for drift at a fixed interval.
  */
 final class ReconcileScheduler {
     private final Duration interval;
@@ -21,10 +19,14 @@ final class ReconcileScheduler {
     private @Nullable Plan wanted;
     private @Nullable Plan held;
 
-    /** The plan that the last pass reached; whatever differs from it was changed by others. */
+    /**
+     * The plan that the last pass applied completely, or null after a failure. Any difference between the host and this plan was made by another program.
+     */
     private @Nullable Plan whole;
 
-    /** The one that is under way. */
+    /**
+     * The kind of the running pass, or null if no pass is running.
+     */
     private @Nullable Pass pass;
 
     private boolean doubted;
@@ -51,7 +53,9 @@ final class ReconcileScheduler {
         }
     }
 
-    /** Now, or as soon as the pass that is under way has ended. */
+    /**
+     * Starts a drift check now, or as soon as the running pass has finished.
+     */
     void look() {
         doubted = true;
         begin();
@@ -71,7 +75,9 @@ final class ReconcileScheduler {
         effects.accept(new NodeEffect.Reconcile(plan, pass));
     }
 
-    /** True when it held another plan before. */
+    /**
+     * Records that a pass applied the plan completely. Returns true if a different plan was applied before.
+     */
     boolean holds(Plan plan) {
         boolean news = !plan.equals(held);
         held = plan;
@@ -81,7 +87,9 @@ final class ReconcileScheduler {
         return news;
     }
 
-    /** The same for all but a part, which is tried again soon. */
+    /**
+     * Records that a pass applied the plan only in part, and schedules a retry with backoff. Returns true if a different plan was applied before.
+     */
     boolean holdsPart(Plan plan) {
         boolean news = !plan.equals(held);
         held = plan;
@@ -97,7 +105,7 @@ final class ReconcileScheduler {
     }
 
     private void ended(Duration pause) {
-        // One that looked at nothing puts off no look.
+        // A pass that did not inspect the host must not postpone the next drift check.
         boolean counts = pass != Pass.REASONS || whole == null;
         pass = null;
         if (due) {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What leads to what on a node, whoever runs it: {@link io.selvedge.node.core.NodeCore} takes what
- * happened and gives what is to be done. Knows no Akka, no clock and no I/O.
+ * The central control logic of a node. {@link io.selvedge.node.core.NodeCore} turns events into actions for the node's components. The package uses no Akka, clock or I/O, so the node agent and the simulator can both run it.
  */
 @NullMarked
 package io.selvedge.node.core;

@@ -10,31 +10,37 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds a connector that answers for itself and forwards nothing, as when a firewall of its host is
- * in the way: probes of its pods are lost, and those of another's are not. Owned by one thread;
- * connectors are known by their fabric addresses.
+ * Detects a connector that responds to probes but forwards no traffic, for example because of a host firewall. Probes to the pod network behind such a connector are lost, while probes through another connector succeed. Connectors are identified by fabric address. Not thread-safe.
  */
 public final class BlackholeDetector {
     /**
-     * In a row: half of what one alert sends, and twice what may be under way when a tunnel comes
-     * to stand.
+     * The number of consecutive lost probes after which a connector is faulty. This is half of one fast-probing burst, and twice the number that can be in flight while a tunnel is being established.
      */
     static final int MISSES = 12;
 
-    /** In a row, to be believed again: one that forwards now and then is no better. */
+    /**
+     * The number of consecutive replies that a faulty connector needs to recover, so that intermittent forwarding is not enough.
+     */
     private static final int ANSWERS = 5;
 
-    /** Misses that count against it. */
+    /**
+     * The number of lost probes attributed to each connector.
+     */
     private final Map<IpAddress, Integer> missed = new HashMap<>();
 
-    /** Its last answers in a row, or below zero all its last misses. */
+    /**
+     * The current streak of each connector: positive for consecutive replies, negative for consecutive lost probes.
+     */
     private final Map<IpAddress, Integer> streaks = new HashMap<>();
 
-    /** Those that have missed one since any was answered: what stops all is on this machine. */
+    /**
+     * The connectors that have lost a probe since any connector last replied. Their further losses are ignored, because a failure that affects all connectors is on this host.
+     */
     private final Set<IpAddress> unwitnessed = new HashSet<>();
 
     /**
-     * @param sound whether the connector itself answers
+     * Records the result of a probe to the pod network behind a connector.
+     * @param responsive whether the connector itself responds to probes
      */
     public void probed(IpAddress connector, boolean answered, boolean sound) {
         int before = streaks.getOrDefault(connector, 0);
@@ -54,8 +60,7 @@ public final class BlackholeDetector {
     }
 
     /**
-     * Whether it forwards nothing while one of the others does; so it stays, whatever becomes of
-     * its tunnel.
+     * Returns whether the connector forwards nothing while one of the other connectors does forward. The result does not depend on the state of the connector's tunnel.
      */
     public boolean isBlocked(IpAddress connector, Collection<IpAddress> others) {
         return isAtFault(connector) && others.stream().anyMatch(this::forwards);

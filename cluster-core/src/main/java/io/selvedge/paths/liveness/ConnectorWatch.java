@@ -11,27 +11,37 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges connectors by each other. All are probed at one pace, so what one misses while another
- * answers is its own fault, and what all miss is the uplink's: a stalled machine or a lossy link
- * condemns nobody. Owned by one thread; times are milliseconds of a clock that never jumps.
+ * Detects failing connectors by comparing their probe results. All connectors are probed at the same rate, so a probe that one connector misses while another replies counts against that connector. Losses that affect all connectors are attributed to the uplink or to a stalled host and do not count. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class ConnectorWatch {
-    /** Answers of another since its last: then a connector is silent. */
+    /**
+     * A connector is unresponsive once another connector has replied this many times since its last reply.
+     */
     public static final int MISSES = 6;
 
-    /** So many of its last probes are remembered. */
+    /**
+     * The number of recent probe results stored per connector.
+     */
     private static final int WINDOW = 40;
 
-    /** Lost of these, where another lost none: then a connector loses probes. */
+    /**
+     * A connector is lossy if it lost this many probes in the window while another connector lost none.
+     */
     private static final int LOSSY = WINDOW / 3;
 
-    /** Lost in a row: that was a cut, and says nothing of what is lost after it. */
+    /**
+     * The number of consecutive lost probes that indicates an outage. The loss history is reset when an outage ends.
+     */
     private static final int CUT = WINDOW / 2;
 
-    /** Two answers may pass each other, and one probe may be lost anywhere. */
+    /**
+     * The difference in replies between two connectors that is tolerated, because replies can be reordered and any path can lose a probe.
+     */
     private static final int CHANCE = 2;
 
-    /** Answers that lie closer were held up together, and are one witness. */
+    /**
+     * Replies that arrive closer together than this were delayed together and count as one reply.
+     */
     private static final long APART_MILLIS = 20;
 
     private static final long NEVER = Long.MIN_VALUE;
@@ -39,10 +49,14 @@ public final class ConnectorWatch {
     private final Map<IpAddress, Course> courses = new HashMap<>();
 
     private static final class Course {
-        /** By the other's address, how often it answered since this did. */
+        /**
+         * For each other connector, the number of its replies since this connector last replied.
+         */
         private final Map<IpAddress, Integer> missed = new HashMap<>();
 
-        /** A bit for each probe, the last one lowest: set where it was lost. */
+        /**
+         * The recent probe results as a bit mask. The lowest bit is the latest probe, and a set bit means that the probe was lost.
+         */
         private long losses;
 
         private long soundSince = NEVER;
@@ -56,7 +70,9 @@ public final class ConnectorWatch {
             return Long.bitCount(losses);
         }
 
-        /** What a witness loses itself is the uplink's doing, and may hit others harder. */
+        /**
+         * Returns whether this connector loses clearly more probes than a reference connector. The reference's own losses raise the threshold, because they indicate a lossy uplink, which may affect other connectors more.
+         */
         boolean losesMore(int least, Course witness) {
             return witness.soundSince != NEVER && lost() >= least + 3 * witness.lost();
         }
@@ -66,7 +82,9 @@ public final class ConnectorWatch {
         }
     }
 
-    /** Those whose tunnels stand; of each that is new, nothing is known. */
+    /**
+     * Sets the connectors to monitor, which are those with an established tunnel. A newly added connector starts with an empty history.
+     */
     public void watch(Set<IpAddress> connectors) {
         if (!courses.keySet().equals(connectors)) {
             courses.keySet().retainAll(connectors);
@@ -75,7 +93,9 @@ public final class ConnectorWatch {
         }
     }
 
-    /** Notes an answer; true when another connector is at fault by now. */
+    /**
+     * Records a probe reply and returns whether any connector is now considered faulty.
+     */
     public boolean answered(IpAddress address, long now) {
         var own = courses.get(address);
         if (own == null) {
@@ -83,7 +103,7 @@ public final class ConnectorWatch {
         }
         own.missed.clear();
         if (own.soundSince == NEVER || Long.numberOfTrailingZeros(~own.losses) >= CUT) {
-            courses.values().forEach(course -> course.losses = 0); // Only like times compare.
+            courses.values().forEach(course -> course.losses = 0); // Compare equal periods only.
         }
         own.note(false);
         if (own.soundSince == NEVER) {
@@ -96,7 +116,9 @@ public final class ConnectorWatch {
         return courses.keySet().stream().anyMatch(each -> fault(each) != null);
     }
 
-    /** Notes that no answer came in time. Before its first, a connector may only have begun. */
+    /**
+     * Records a probe timeout. Timeouts before a connector's first reply are ignored, because its tunnel may still be starting.
+     */
     public void missed(IpAddress address, long now) {
         var own = courses.get(address);
         if (own != null && own.soundSince != NEVER) {
@@ -111,7 +133,9 @@ public final class ConnectorWatch {
         return courses.values().stream().filter(other -> !other.equals(own));
     }
 
-    /** What speaks against a connector; null for nothing. */
+    /**
+     * Returns the reason why the connector is considered faulty, or null if it is not faulty.
+     */
     public @Nullable String fault(IpAddress address) {
         var own = courses.get(address);
         if (own == null) {
@@ -120,7 +144,7 @@ public final class ConnectorWatch {
         for (var witness : own.missed.entrySet()) {
             int lost = Objects.requireNonNull(courses.get(witness.getKey())).lost();
             if (witness.getValue() >= MISSES + 2 * lost) {
-                return "silent, while another connector answers";
+                return "the connector does not respond to probes, but another connector does";
             }
         }
         boolean outdone =
@@ -128,16 +152,20 @@ public final class ConnectorWatch {
                         && others(own)
                                 .anyMatch(other ->
                                         other.behind() == 0 && own.losesMore(LOSSY, other));
-        return outdone ? "it loses probes, while another connector loses hardly any" : null;
+        return outdone ? "the connector loses probes, but another connector loses almost none" : null;
     }
 
-    /** Whether it has answered at all. */
+    /**
+     * Returns whether the connector has replied to at least one probe.
+     */
     public boolean isHeard(IpAddress address) {
         var own = courses.get(address);
         return own != null && own.soundSince != NEVER;
     }
 
-    /** Whether it has answered as well as the others for so long. */
+    /**
+     * Returns whether the connector has replied as reliably as the other connectors for at least {@code millis}.
+     */
     public boolean isSound(IpAddress address, long millis, long now) {
         var own = courses.get(address);
         return own != null

@@ -7,73 +7,96 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Which fabric addresses answered probes, and when. A peer is silent when probes of it were in vain
- * and another answered several times since it last did: a machine that stalls for a while makes
- * nobody silent, and neither does a prober that begins later than the other. Times are milliseconds
- * of a clock that never jumps.
+ * Records which fabric addresses replied to path probes, and when. A peer is considered unresponsive only if its probes timed out while a reference peer replied several times. This avoids false alarms when the local host stalls or when one prober starts later than another. Times are milliseconds on a monotonic clock.
  */
 public final class ProbeLog {
-    /** How often the witness must have answered since the silent one did. */
+    /**
+     * The number of replies from the reference peer, since a peer's last reply, that are required to consider the peer unresponsive.
+     */
     public static final int MISSES = 5;
 
-    /** How many probes of the silent one must have been in vain meanwhile. */
+    /**
+     * The number of probe timeouts since a peer's last reply that are required to consider the peer unresponsive.
+     */
     static final int IN_VAIN = 2;
 
     /**
-     * So many answers of the witness tell by themselves: of probes that cannot be sent, or whose
-     * prober is replaced, no timeout is heard.
+     * The number of replies from the reference peer after which a peer is considered unresponsive even without timeouts. No timeout is reported if a probe cannot be sent or its prober is replaced.
      */
     public static final int MISSES_UNTOLD = 20;
 
-    /** How long an answer proves that a path works. */
+    /**
+     * The time for which a probe reply is evidence that a path works.
+     */
     public static final long FRESH_MILLIS = 900;
 
     private final Map<IpAddress, Answers> answers = new HashMap<>();
 
-    /** By address and witness: how often the witness had answered when the watch began. */
+    /**
+     * For each address and reference peer, the reference peer's reply count when the comparison started.
+     */
     private final Map<IpAddress, Map<IpAddress, Long>> watches = new HashMap<>();
 
-    /** By address: probes that timed out since its last answer. */
+    /**
+     * The number of probe timeouts for each address since its last reply.
+     */
     private final Map<IpAddress, Integer> inVain = new HashMap<>();
 
-    /** The last answer and how many there were. */
+    /**
+     * The time of the last reply from an address, and the number of its replies.
+     */
     private record Answers(long last, long count) {}
 
+/**
+     * Records a probe reply from the address.
+     */
     public void answered(IpAddress address, long now) {
         answers.put(address, new Answers(now, count(address) + 1));
         watches.remove(address);
         inVain.remove(address);
     }
 
-    /** Notes that a probe got no answer in time. */
+    /**
+     * Records that a probe to the address timed out.
+     */
     public void timedOut(IpAddress address) {
         inVain.merge(address, 1, (before, one) -> Math.min(before + one, IN_VAIN));
     }
 
-    /** Starts a new count, as when the path to the address is another one. */
+    /**
+     * Discards the probe history of an address, for example because the path to the address has changed.
+     */
     public void forget(IpAddress address) {
         answers.remove(address);
         watches.remove(address);
         inVain.remove(address);
     }
 
-    /** How often it answered since it was forgotten. */
+    /**
+     * Returns the number of replies from the address since its history was last discarded.
+     */
     public long count(IpAddress address) {
         var known = answers.get(address);
         return known == null ? 0 : known.count();
     }
 
-    /** Whether {@code address} was asked in vain while {@code witness} answered several times. */
+    /**
+     * Returns whether {@code address} has failed to reply while {@code reference} replied several times.
+     */
     public boolean isSilent(IpAddress address, IpAddress witness, long now) {
         return missed(address, witness, now) >= (isAskedInVain(address) ? MISSES : MISSES_UNTOLD);
     }
 
-    /** Whether probes have timed out since its last answer. */
+    /**
+     * Returns whether enough probes to the address have timed out since its last reply.
+     */
     public boolean isAskedInVain(IpAddress address) {
         return inVain.getOrDefault(address, 0) >= IN_VAIN;
     }
 
-    /** How often {@code witness}, who answers now, did so since {@code address} last did. */
+    /**
+     * Returns how often {@code reference} has replied since {@code address} last replied, or 0 if {@code reference} has not replied recently.
+     */
     public long missed(IpAddress address, IpAddress witness, long now) {
         if (!answers(witness, now)) {
             return 0;
@@ -85,7 +108,9 @@ public final class ProbeLog {
         return count - began;
     }
 
-    /** Whether it answered lately. */
+    /**
+     * Returns whether the address has replied within the last {@link #FRESH_MILLIS} milliseconds.
+     */
     public boolean answers(IpAddress address, long now) {
         var known = answers.get(address);
         return known != null && now - known.last() < FRESH_MILLIS;

@@ -18,32 +18,41 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Which direct tunnels this end probes while all is well, for a metered link pays for each probe:
- * those that are not proven yet, and those that it initiated. The other end hears these probes come
- * in, and asks for itself only when none does, or when nothing comes back for what it sends. Owned
- * by one thread; times are milliseconds of a clock that never jumps.
+ * Decides which direct tunnels this node probes continuously, to limit probe traffic on metered links. A node probes the tunnels that it initiated and the tunnels that are not verified yet. The responder relies on the incoming probes, and sends its own only if inbound traffic stops or its packets get no response. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class ProbeSchedule {
-    /** Longer than the other end pauses between two probes. */
+    /**
+     * The time without inbound packets after which a tunnel is suspect. It is longer than the initiator's probe interval.
+     */
     static final long STILL_MILLIS = 3_500;
 
-    /** Packets that go out while none comes in: more than open a conversation. */
+    /**
+     * The number of packets sent without any inbound packet after which a tunnel is suspect. Opening a connection takes fewer packets.
+     */
     static final int UNANSWERED = 3;
 
-    /** How long this end asks then. */
+    /**
+     * The time for which the responder probes a tunnel after the tunnel has become suspect.
+     */
     static final long ASKS_MILLIS = 300_000;
 
-    /** When the end that asks anyway may be alarmed again by packets that need no answer. */
+    /**
+     * The minimum time before the initiator treats a tunnel as suspect again, because one-way traffic can cause false alarms.
+     */
     static final long AGAIN_MILLIS = 30_000;
 
     private final Map<String, Flow> flows = new HashMap<>();
     private final Map<String, Long> doubted = new HashMap<>();
     private final SortedSet<IpAddress> unanswered = new TreeSet<>();
 
-    /** The packets of a peer's tunnels, as of when the last came in. */
+    /**
+     * The packet counters of a peer's tunnels at the time when the last inbound packet was seen.
+     */
     private record Flow(long in, long out, long since) {}
 
-    /** The fabric addresses of the peers to ask from now on. */
+    /**
+     * Returns the fabric addresses of the peers to probe continuously from now on.
+     */
     public SortedSet<IpAddress> step(
             Plan plan, ObservedPaths observed, Set<String> carrying, long now) {
         var asked = new TreeSet<IpAddress>();
@@ -72,7 +81,9 @@ public final class ProbeSchedule {
         return connection != null && connection.initiator();
     }
 
-    /** Those to whom packets go while none comes back, as of the last step. */
+    /**
+     * Returns the peers that became suspect in the last step because no packets arrive from them.
+     */
     public SortedSet<IpAddress> unanswered() {
         return unanswered;
     }

@@ -9,9 +9,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * How far addresses are by the round trips of probes, as {@link PeerLatencies} counts. One is
- * nearer or farther than it was when {@value #PROOF} probes in a row say so by a margin; nearer
- * only after a while. Owned by one thread; times are milliseconds of a clock that never jumps.
+ * Classifies addresses into the latency classes of {@link PeerLatencies}, based on probe round-trip times. The class of an address changes only after {@value #REQUIRED_SAMPLES} consecutive samples differ from it by a margin, and it decreases only after a hold-down period. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class RttEstimator {
     static final int PROOF = 5;
@@ -22,12 +20,15 @@ public final class RttEstimator {
     private final Map<IpAddress, Known> known = new HashMap<>();
 
     /**
-     * @param others how many probes in a row said something else: above 0 farther, below nearer
-     * @param then the distance that all of these agree on
+     * The latency estimate for one address.
+     * @param streak the number of consecutive samples outside the current class: positive if slower, negative if faster
+     * @param candidate the class that all samples of the streak support
      */
     private record Known(int distance, long holdUntil, int others, int then) {}
 
-    /** Takes a round trip; true when it begins to be in doubt, and is worth more probes at once. */
+    /**
+     * Records a round-trip time in milliseconds. Returns true if this sample is the first to contradict the current class, in which case the caller should send more probes immediately.
+     */
     public boolean answered(IpAddress address, double millis, long now) {
         var was = known.getOrDefault(address, new Known(0, now, 0, 0));
         int atLeast = distance(millis / MARGIN);
@@ -58,12 +59,17 @@ public final class RttEstimator {
         return Math.abs(is.others()) == 1;
     }
 
+/**
+     * Returns the latency class of an address, or 0 if there are no samples for the address.
+     */
     public int of(IpAddress address) {
         var is = known.get(address);
         return is == null ? 0 : is.distance();
     }
 
-    /** Forgets all addresses but these. */
+    /**
+     * Discards the estimates for all addresses except the given ones.
+     */
     public void retain(Set<IpAddress> addresses) {
         known.keySet().retainAll(addresses);
     }

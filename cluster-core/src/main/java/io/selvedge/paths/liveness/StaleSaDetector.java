@@ -19,29 +19,30 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Tells a tunnel whose other end is gone from one whose way is cut. Both are silent; but when the
- * peer's daemon answers knocks while the tunnel stays silent, that daemon has lost the association,
- * and waiting for dead peer detection wins nothing. The same goes for an association that does not
- * come to stand. Where nothing answers, all is left as it is. Owned by one thread; times are
- * milliseconds of a clock that never jumps.
+ * Detects IKE SAs that the peer has lost, without waiting for dead peer detection. If a tunnel is unresponsive while the peer's IKE daemon replies to IKE probes, the daemon no longer has the SA. The same test applies to an SA that is stuck connecting. If the daemon does not reply either, the network is assumed to be down and the SA is left alone. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class StaleSaDetector {
-    /** Packets that went out since the last came in. */
+    /**
+     * The number of packets sent since the last inbound packet that is required to consider a tunnel unresponsive.
+     */
     static final int UNANSWERED = 2;
 
     static final long SILENT_MILLIS = 2_000;
 
-    /** Packets that went out, and answers to knocks, since the first knock was answered. */
+    /**
+     * The number of unanswered packets that must be sent after the first IKE probe reply before an SA is considered stale. {@link #REQUIRED_REPLIES} IKE probe replies are also required.
+     */
     static final int UNANSWERED_BESIDE_KNOCKS = 4;
 
     static final int KNOCKS = 3;
 
-    /** The same for what connects: the daemon's own next attempt comes within two seconds. */
+    /**
+     * The number of IKE probe replies required before a connecting SA is considered stale. It allows for the daemon's own retransmission, which comes within two seconds.
+     */
     static final int KNOCKS_WHILE_CONNECTING = 8;
 
     /**
-     * A connector with workers answers by another daemon until it has looked, a crowded one so
-     * late.
+     * The time that a connector with IKE workers may need, when overloaded, to install the route for a new SA. Until then its replies leave through a different daemon.
      */
     public static final Duration UNROUTED = Duration.ofSeconds(12);
 
@@ -51,25 +52,30 @@ public final class StaleSaDetector {
     private final SortedSet<IpAddress> silent = new TreeSet<>();
     private final Set<Tunnel> dead = new HashSet<>();
 
-    /** An association of ours, among both daemons'. */
+    /**
+     * Identifies a local IKE SA across both IKE daemons.
+     */
     public record Tunnel(Daemon daemon, long id) {}
 
     /**
-     * What a tunnel showed when a packet last came in.
-     *
-     * @param answered how often knocks had been answered when they first were after that
-     * @param outThen what had gone out by then
+     * The packet counters of a tunnel at the time when the last inbound packet was seen.
+     * @param firstReplyCount the IKE probe reply count when the first reply after that packet was seen
+     * @param outAtFirstReply the outbound packet count at that first reply
      */
     private record Watch(long in, long out, long since, long answered, long outThen) {
         private static final long NEVER = -1;
     }
 
-    /** A knock was answered. */
+    /**
+     * Records a reply to an IKE probe.
+     */
     public void answered(IkeProbe knock) {
         answers.merge(knock, 1L, Long::sum);
     }
 
-    /** Looks at all associations that this end initiates. */
+    /**
+     * Checks all IKE SAs of the connections that this node initiates.
+     */
     public void step(Plan plan, ObservedPaths observed, long now) {
         var seen = new HashSet<Tunnel>();
         knocks.clear();
@@ -109,7 +115,7 @@ public final class StaleSaDetector {
             silent.add(peer.address());
         }
         if (peer.detours().punch() != null) {
-            return; // A NAT lets no knock in.
+            return; // The peer's NAT would drop the IKE probe.
         }
         knocks.add(knock);
         long answered = answers.getOrDefault(knock, 0L);
@@ -132,17 +138,23 @@ public final class StaleSaDetector {
                 && own.age().compareTo(UNROUTED) < 0;
     }
 
-    /** Where to knock now. */
+    /**
+     * Returns the endpoints to which IKE probes should be sent now.
+     */
     public SortedSet<IkeProbe> knocks() {
         return new TreeSet<>(knocks);
     }
 
-    /** The fabric addresses of peers to which packets go, and from which none comes. */
+    /**
+     * Returns the fabric addresses of peers to which packets are sent but from which no packets arrive.
+     */
     public SortedSet<IpAddress> peers() {
         return new TreeSet<>(silent);
     }
 
-    /** Whether the other end is there and knows nothing of the association. */
+    /**
+     * Returns whether the peer's IKE daemon is reachable but no longer has the IKE SA.
+     */
     public boolean isDead(Daemon daemon, IkeSa association) {
         return dead.contains(new Tunnel(daemon, association.id()));
     }

@@ -19,20 +19,21 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Brings tunnels through two NATs (N5). The end that waits sends to the other's mapping, which
- * opens its own NAT for the initiator. Between some NATs no hole comes about: then the initiator
- * rests, ever longer, until a mapping changes or the relay is gone. Owned by one thread; times are
- * milliseconds of a clock that never jumps.
+ * Establishes tunnels between two nodes that are both behind NAT, using UDP hole punching. The responder sends datagrams to the initiator's NAT mapping, which opens the responder's own NAT. Some NAT types make this impossible, so the initiator backs off exponentially until a mapping changes or the relay fails. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class HolePuncher {
-    /** How long an initiator tries, and the other end sends each second. */
+    /**
+     * The duration of one hole punching attempt, during which the responder sends about one datagram per second.
+     */
     public static final long TRY_MILLIS = 10_000;
 
     static final long REST_MIN_MILLIS = 15_000;
     private static final long REST_MAX_MILLIS = 1_800_000;
     private static final int REST_GROWS = 8;
 
-    /** After that the other end just keeps its NAT open. */
+    /**
+     * The interval at which the responder sends datagrams after an attempt, only to keep its NAT mapping open.
+     */
     static final long KEEP_MILLIS = 15_000;
 
     private static final long EAGER_MILLIS = 900;
@@ -41,13 +42,16 @@ public final class HolePuncher {
     private boolean settled = true;
 
     /**
-     * @param since when this try began, or will
-     * @param rest the last pause; zero before the first
-     * @param due when the end that waits sends next
+     * The state of hole punching with one peer.
+     * @param since the start time of the current attempt, or of the next attempt during backoff
+     * @param backoff the duration of the last backoff; zero before the first backoff
+     * @param due the time at which the responder sends its next datagram
      */
     private record Hole(AlternatePaths.Punch punch, long since, long rest, long due) {}
 
-    /** Where to send to now. */
+    /**
+     * Advances all hole punching attempts and returns the endpoints to which a datagram must be sent now.
+     */
     public SortedSet<IkeProbe> step(
             Plan plan,
             ObservedPaths observed,
@@ -106,12 +110,14 @@ public final class HolePuncher {
                                 SaReconciler.terminate(
                                         peer.daemon(),
                                         each,
-                                        "no hole came about; the relay carries")));
+                                        "UDP hole punching failed; traffic continues to use" + " the relay")));
         long rest = Math.clamp(REST_GROWS * hole.rest(), REST_MIN_MILLIS, REST_MAX_MILLIS);
         return new Hole(hole.punch(), now + rest, rest, now);
     }
 
-    /** Whether nothing is to be begun with a peer for now. */
+    /**
+     * Returns whether initiating a tunnel to the peer is suspended by backoff after a failed attempt.
+     */
     public boolean rests(PeerPlan peer, long now) {
         var hole = holes.get(peer.name());
         return hole != null && now < hole.since();

@@ -23,23 +23,29 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what a NAT makes of the port of the direct tunnels, by asking public nodes to which a
- * tunnel stands; asking also keeps the mapping alive. Only a node with a peer behind another NAT
- * asks. Owned by one thread; times are milliseconds of a clock that never jumps.
+ * Discovers the NAT mapping of the port used for direct tunnels, by sending STUN requests to public nodes to which a tunnel is established. The requests also keep the mapping alive. Only a node that has a peer behind another NAT sends requests. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class NatDiscovery {
-    /** A public peer is known to be one by then. */
+    /**
+     * The delay before the first STUN request, which is long enough to learn that a peer has a public address and needs no NAT traversal.
+     */
     public static final long NEEDED_MILLIS = 3_000;
 
-    /** Less than NATs keep an idle mapping. */
+    /**
+     * The interval between STUN requests, which is shorter than the idle timeout of NAT mappings.
+     */
     public static final long AGAIN_MILLIS = 20_000;
 
     private static final long ANSWER_MILLIS = 900;
 
-    /** Questions in a row that follow each other at once while nobody answers. */
+    /**
+     * The number of consecutive unanswered STUN requests that are sent without waiting for the refresh interval.
+     */
     private static final int EAGER = 4;
 
-    /** Two tell whether the port depends on the destination. */
+    /**
+     * The number of STUN servers to query. Two servers reveal whether the mapped port depends on the destination.
+     */
     private static final int REFLECTORS = 2;
 
     private final Map<IpAddress, StunResult> answers = new TreeMap<>();
@@ -50,14 +56,18 @@ public final class NatDiscovery {
     private int unanswered;
     private @Nullable NatMapping mapping;
 
-    /** Notes an answer; true when it was the last that is waited for. */
+    /**
+     * Records a STUN response and returns whether it was the last outstanding response.
+     */
     public boolean reflected(StunResult seen) {
         return asked.contains(seen.reflector())
                 && answers.put(seen.reflector(), seen) == null
                 && answers.size() == asked.size();
     }
 
-    /** Whom to ask now. */
+    /**
+     * Advances NAT discovery and returns the STUN servers to query now.
+     */
     public SortedSet<IpAddress> step(
             Plan plan, ObservedPaths observed, Set<IpAddress> silent, long now) {
         boolean needs =
@@ -97,7 +107,8 @@ public final class NatDiscovery {
                             ? varied
                             : answers.values().stream()
                                     .anyMatch(each -> each.port() != first.port());
-            // A port that varies is nobody's guide, and another one no news.
+            // A destination-dependent port is useless to peers, so a change of that port is not
+            // published.
             mapping =
                     varies && varied
                             ? known
@@ -122,7 +133,9 @@ public final class NatDiscovery {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** By the address that they come from, the own one at which those are answered who may ask. */
+    /**
+     * Returns the peers that may send STUN requests to this node, as a map from each peer's source address to the local address that serves it.
+     */
     public static Map<IpAddress, IpAddress> askers(Plan plan, ObservedPaths observed) {
         var askers = new HashMap<IpAddress, IpAddress>();
         for (var peer : plan.peers().values()) {
@@ -140,12 +153,16 @@ public final class NatDiscovery {
         return askers;
     }
 
-    /** Whether the end that waits for the tunnel is public. */
+    /**
+     * Returns whether the responder of the tunnel to this peer has a public address.
+     */
     private static boolean isReflected(PeerPlan peer) {
         return peer.via() == PeerPlan.Via.DIRECT && peer.detours().punch() == null;
     }
 
-    /** Null while it is not known. */
+    /**
+     * Returns this node's NAT mapping, or null if it is not known yet.
+     */
     public @Nullable NatMapping mapping() {
         return mapping;
     }

@@ -17,13 +17,11 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Finds the connectors that answer by TCP and not by UDP (N17), and when UDP is back. While one is
- * silent, its daemon is knocked at both ways; where neither answers, nothing changes. Owned by one
- * thread; times are milliseconds of a clock that never jumps.
+ * Detects connectors that are reachable over TCP but not over UDP, and detects when UDP works again. While a connector is unresponsive, its IKE daemon is probed over both transports. If neither transport responds, the tunnel is left unchanged. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class TcpFallback extends FallbackDetector {
     /**
-     * Answers lie so far apart at least: what waited in a stream during a cut is answered at once.
+     * The minimum time that a series of replies must span. Probes that were queued in a TCP connection during an outage are all answered at once.
      */
     private static final long SPAN_MILLIS = 1_900;
 
@@ -79,7 +77,9 @@ public final class TcpFallback extends FallbackDetector {
                 && udp.stream().anyMatch(each -> !isResponsive(each, now));
     }
 
-    /** Of several, each in turn while it is in doubt; then the one that was last. */
+    /**
+     * Returns the connector address to probe. Rotates through the connector's addresses while it does not respond, and otherwise stays with the last address.
+     */
     private IpAddress address(PeerPlan peer, List<IpAddress> all, long now) {
         var since = suspectSince.get(peer.peer());
         if (since != null && !isResponsive(new IkeProbe(OverTcp.door(peer), OverTcp.PORT), now)) {
@@ -88,12 +88,16 @@ public final class TcpFallback extends FallbackDetector {
         return all.get(Math.floorMod(turns.getOrDefault(peer.peer(), 0L), all.size()));
     }
 
-    /** From where the streams of {@link #doors} are to come. */
+    /**
+     * Returns the local addresses from which the TCP connections of {@link #tcpForwards} must originate.
+     */
     public Set<IpAddress> uplinks() {
         return uplinks;
     }
 
-    /** By each door on loopback, the TCP port that it leads to. */
+    /**
+     * Returns each loopback UDP endpoint, mapped to the connector's TCP endpoint to which it forwards.
+     */
     public Map<IkeProbe, IkeProbe> doors() {
         return doors;
     }

@@ -13,17 +13,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds the connectors whose main IKE daemon answers while this node's worker does not: a firewall
- * is in the way, or the workers were ended while the node was away. Where neither answers, nothing
- * changes. Owned by one thread; times are milliseconds of a clock that never jumps.
+ * Detects connectors whose main IKE daemon responds while the IKE worker assigned to this node does not. This happens if a firewall blocks the worker's port, or if the workers were disabled while the node was offline. If neither responds, the tunnel is left unchanged. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class WorkerFallback extends FallbackDetector {
     /**
-     * For so long one has to answer: the workers of a connector that starts are all there by then.
+     * The time for which a daemon must respond before the node switches to it. A starting connector has all its workers running within this time.
      */
     static final long SPAN_MILLIS = 4_900;
 
-    /** After the first of these, a worker that stays away is knocked at only as each begins. */
+    /**
+     * The length of a probing round. After the first round, an unreachable worker is probed only at the start of each round.
+     */
     static final long ROUND_MILLIS = 60_000;
 
     private final Set<Subject> answering = new HashSet<>();
@@ -81,7 +81,9 @@ public final class WorkerFallback extends FallbackDetector {
         return isConfirmed(worker, SPAN_MILLIS, now);
     }
 
-    /** Those in doubt whose main daemon answers, so that TCP is not needed. */
+    /**
+     * Returns the suspect connectors whose main IKE daemon responds over UDP, so that TCP fallback is unnecessary.
+     */
     public Set<Subject> answering() {
         return answering;
     }

@@ -15,25 +15,26 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a connector does beside others (N7): keeps the children by which they pass packets on, and
- * lets go of a node that says it has left, or shows it. Its dead tunnel would swallow what another
- * connector can deliver. Owned by one thread.
+ * Maintains the transit CHILD_SAs between connectors. Also deletes the IKE SA of a node that has failed over to another connector, because the stale SA would blackhole traffic that the other connector can deliver. Runs on connectors. Not thread-safe.
  */
 public final class ConnectorHandover {
     private final TransitSaManager transits = new TransitSaManager();
 
-    /** What a node said before a tunnel came about has arrived by then. */
+    /**
+     * The tunnel age by which any records that the node published before the tunnel was established have arrived.
+     */
     public static final long YOUNG_MILLIS = 8_000;
 
-    /** A node that holds a connector sends to it more often. */
+    /**
+     * The time without inbound packets after which a tunnel is considered idle. A node sends to its active connectors more often than this.
+     */
     public static final long QUIET_MILLIS = 2_000;
 
     private Map<Long, Course> courses = Map.of();
 
     /**
-     * Of an association that can carry all.
-     *
-     * @param vouched whether its node said that it held it, when it was young no more
+     * The activity of one IKE SA that has a transit CHILD_SA.
+     * @param confirmed whether the node reported this connector as active after the SA reached {@link #RECORD_DELAY_MILLIS}
      */
     private record Course(long since, long packets, long heardAt, boolean vouched) {
         Course next(long count, boolean held, long now) {
@@ -75,13 +76,13 @@ public final class ConnectorHandover {
                                 SaReconciler.terminate(
                                         peer.daemon(),
                                         association,
-                                        "its node has left for another connector"));
+                                        "the node has failed over to another connector"));
                     } else if (quiet && isBegunAnew(association, peer, observed)) {
                         actions.add(
                                 SaReconciler.terminate(
                                         peer.daemon(),
                                         association,
-                                        "its node has begun anew, and sends nothing by it"));
+                                        "the node has established a newer IKE SA and no" + " longer uses this SA"));
                     }
                 }
             }
@@ -93,8 +94,7 @@ public final class ConnectorHandover {
     }
 
     /**
-     * A node that is back holds no second child at first, and its word that it had left may come
-     * late.
+     * Returns whether the node sends traffic through a newer IKE SA. A reconnecting node has no transit CHILD_SA at first, and its report that it had failed over may arrive late.
      */
     private static boolean isBegunAnew(IkeSa former, PeerPlan peer, ObservedPaths observed) {
         return PeerSas.with(peer, observed)

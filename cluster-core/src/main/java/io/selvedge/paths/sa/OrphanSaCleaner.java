@@ -20,25 +20,26 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sees to associations that are not planned, as those of a plan that was changed. One ends when
- * both ends use what is planned instead: an end that sends by what the other just ended loses its
- * packets. Owned by one thread; times are milliseconds of a clock that never jumps.
+ * Decides when to delete IKE SAs that are not in the current plan, such as SAs left over from an earlier plan. An SA that has a replacement is deleted only when both ends use the replacement, because packets sent through an SA that the peer has deleted are lost. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class OrphanSaCleaner {
-    /** Longer than both ends take to hold what one of them begins. */
+    /**
+     * The grace period before an unplanned SA is deleted. It is longer than both ends need to install a newly initiated SA.
+     */
     public static final long AGREEMENT_MILLIS = 3_000;
 
-    /** Since when one stands beside what is planned. */
+    /**
+     * The time since which each unplanned SA has coexisted with the planned SA.
+     */
     private final Map<Tunnel, Long> besideSince = new HashMap<>();
 
     private final Set<Tunnel> seen = new HashSet<>();
     private final Set<Tunnel> overtaken = new HashSet<>();
 
     /**
-     * What is looked at.
-     *
-     * @param wanted by name, the peers with whom the daemon is to keep a tunnel
-     * @param succeeded whether what was planned with a peer before is needed no more
+     * The inputs for checking the IKE SAs of one daemon.
+     * @param plannedPeers the peers to which the daemon should have a tunnel, by name
+     * @param replaced tests whether the SAs of earlier plans with a peer are no longer needed
      */
     record Look(
             Daemon daemon,
@@ -47,14 +48,18 @@ public final class OrphanSaCleaner {
             Predicate<PeerPlan> succeeded,
             long now) {}
 
-    /** Begins a step, in which each daemon is looked at once. */
+    /**
+     * Starts a reconciliation step, in which each daemon is checked once.
+     */
     void begin() {
         besideSince.keySet().retainAll(seen);
         overtaken.retainAll(seen);
         seen.clear();
     }
 
-    /** Why an association that is not planned has to go now; null while it may still be needed. */
+    /**
+     * Returns the reason to delete an unplanned IKE SA now, or null if the SA may still be needed.
+     */
     @Nullable String whyEnd(IkeSa former, String peerName, Look look) {
         var peer = look.wanted().get(peerName);
         if (peer == null) {
@@ -62,36 +67,36 @@ public final class OrphanSaCleaner {
         }
         var connection = Objects.requireNonNull(peer.connection());
         if (!IkeSas.haveSameKeys(former.connection(), connection.name())) {
-            return "it rests on a key that counts no more";
+            return "authenticated with a key that is no longer accepted";
         }
         var own = PeerSas.with(peer, look.observed()).own();
         if (own.isEmpty()) {
-            return null; // It may be all that the peer holds.
+            return null; // This may be the only SA that the peer has.
         }
         boolean carries = IkeSas.carries(former);
         if (carries && look.succeeded().test(peer)) {
-            return "its successor carries";
+            return "replaced by a new IKE SA that is in use";
         }
         if (!carries && !IkeSas.isConnecting(former)) {
-            return "its successor stands";
+            return "replaced by a new IKE SA that is established";
         }
         boolean hides = own.stream().allMatch(each -> each.newestChild() < former.newestChild());
         if (carries && !hides) {
             return null;
         }
         if (connection.initiator() && !hidden(peer, look.observed()).isEmpty()) {
-            return null; // What is planned is begun anew, and then hides this.
+            return null; // The planned SA will be initiated again and then take precedence over
+                         // this SA.
         }
-        // The peer may hold what connects here, and send by it.
+        // The peer may already send through an SA that is still connecting at this end.
         return look.now() - since(former, look) < AGREEMENT_MILLIS
                 ? null
-                : "what is planned stood before it, and is hidden by it";
+                : "not planned, and shadows the older planned IKE SA";
     }
 
     /**
-     * Where this end began one before the peer was to begin, and it came to stand last, the peer
-     * takes it for the planned one, and sends by it. New keys for the planned one lead both ends
-     * away before the other is ended; once, else null.
+     * Returns an action that rekeys the planned CHILD_SA if an unplanned SA shadows it, or null if no rekey is needed.
+     * <p>This happens when this node initiated an SA before the plan made the peer the initiator, and that SA was established last. The peer then mistakes it for the planned SA and sends through it. Rekeying moves both ends to the planned SA before the unplanned SA is deleted. The action is returned once per SA.
      */
     @Nullable PathAction overtake(IkeSa former, String peerName, Look look) {
         var peer = look.wanted().get(peerName);
@@ -114,7 +119,7 @@ public final class OrphanSaCleaner {
                 look.daemon(),
                 hidden.getLast().newestChild(),
                 connection.name(),
-                "what is planned is hidden by " + former.connection());
+                "the planned IKE SA is shadowed by " + former.connection());
     }
 
     private long since(IkeSa former, Look look) {
@@ -124,9 +129,7 @@ public final class OrphanSaCleaner {
     }
 
     /**
-     * Those of what is planned that stood before another plan's, which the peer sends by, too: as
-     * after an intent that was taken back at once. Nothing goes by them at either end, so they are
-     * begun anew, and then it is the other that nobody needs.
+     * Returns the planned IKE SAs that are shadowed at both ends by a newer SA from another plan, as happens when a change is reverted immediately. Neither end uses the shadowed SAs, so they must be initiated again, after which the unplanned SA can be deleted.
      */
     static List<IkeSa> hidden(PeerPlan peer, ObservedPaths observed) {
         var connection = Objects.requireNonNull(peer.connection());
@@ -142,7 +145,9 @@ public final class OrphanSaCleaner {
         return areHidden ? tunnels.own() : List.of();
     }
 
-    /** One for the nodes alone, as a backbone's, leaves the packets of pods to what it hides. */
+    /**
+     * Returns whether an unplanned SA covers all routes that the planned SAs cover. A node-to-node SA, such as a backbone tunnel, does not cover pod traffic, which still uses the planned SAs.
+     */
     private static boolean takesAll(IkeSa former, PeerPlan peer, List<IkeSa> own) {
         return peer.routes().stream()
                 .filter(route -> IkeSas.take(own, route.source(), route.to()))

@@ -6,7 +6,7 @@ import io.selvedge.model.Backoff;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When something may be tried next, the pause after that, and how often it was; in milliseconds.
+ * The backoff state of a retried operation: the earliest time of the next attempt, the current delay, and the number of attempts so far. Times are in milliseconds.
  */
 public record RetryState(long notBefore, long pause, int tries) {
     public static RetryState after(@Nullable RetryState last, long now, long min, long max) {
@@ -15,8 +15,7 @@ public record RetryState(long notBefore, long pause, int tries) {
     }
 
     /**
-     * With pauses that are an eighth of all the time since the first: a peer that does not know of
-     * the tunnel yet refuses at once, and will take it as soon as it does.
+     * Returns the state after an attempt, with a delay that grows by only one eighth per attempt. A peer that has not yet learned of a tunnel rejects it immediately, but accepts it soon afterwards.
      */
     static RetryState soonAfter(@Nullable RetryState last, long now, long min, long max) {
         if (last == null) {

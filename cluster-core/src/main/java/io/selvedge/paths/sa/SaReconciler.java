@@ -21,33 +21,46 @@ import java.util.Objects;
 import java.util.function.Predicate;
 
 /**
- * Keeps one association for each planned connection: initiates what is missing, folds duplicates,
- * ends what is not planned, and what the peer has lost. Owned by one thread.
+ * Maintains exactly one IKE SA for each planned connection. Initiates missing SAs, and deletes duplicate SAs, unplanned SAs and SAs that the peer has lost. Not thread-safe.
  */
 public final class SaReconciler {
-    /** The first and the longest pause between two initiations of one connection. */
+    /**
+     * The initial delay between two attempts to initiate a connection. The delay grows up to {@link #RETRY_MAX_MILLIS}.
+     */
     static final long RETRY_MIN_MILLIS = 1_000;
 
     static final long RETRY_MAX_MILLIS = 30_000;
 
-    /** Nothing else leads to the cloud, so its tunnel is tried again soon. */
+    /**
+     * The maximum retry delay for a tunnel to a connector. It is short because that tunnel is the only path to the cloud.
+     */
     static final long RETRY_CONNECTOR_MILLIS = 2_000;
 
-    /** How long two associations of one connection may stand, as they do in passing. */
+    /**
+     * The time for which two IKE SAs of one connection may coexist, as they briefly do in normal operation.
+     */
     public static final long DUPLICATE_MILLIS = 10_000;
 
-    /** The first and the longest pause between two renewals of one tunnel that were in vain. */
+    /**
+     * The initial backoff between unsuccessful attempts to re-establish a tunnel. The backoff grows up to {@link #RENEWAL_MAX_MILLIS}.
+     */
     static final long RENEWAL_MIN_MILLIS = 5_000;
 
     static final long RENEWAL_MAX_MILLIS = 30_000;
 
-    /** The same for a tunnel that carries one family of two, for the peer may have no other. */
+    /**
+     * The maximum backoff for re-establishing a tunnel that covers only one of two IP families. It is long because the peer may not support the other family.
+     */
     static final long OTHER_FAMILY_MAX_MILLIS = 3_600_000;
 
-    /** After so many attempts in vain, one after the other, something may be wrong here. */
+    /**
+     * The number of consecutive failed initiations after which the local configuration is suspected of having drifted.
+     */
     static final int DOUBTFUL_ATTEMPTS = 4;
 
-    /** Between two doubts, whosever tunnels do not stand. */
+    /**
+     * The minimum interval between two reports of suspected drift, across all tunnels.
+     */
     static final long DOUBT_MILLIS = 5_000;
 
     private final StaleSaDetector silent;
@@ -65,8 +78,9 @@ public final class SaReconciler {
     }
 
     /**
-     * @param succeeded whether what was planned with a peer before is needed no more
-     * @param rests whether nothing is to be begun with a peer for now
+     * Returns the actions that bring the observed IKE SAs in line with the plan.
+     * @param replaced tests whether the SAs of earlier plans with a peer are no longer needed
+     * @param backingOff tests whether initiating a tunnel to a peer is currently suspended
      */
     public List<PathAction> step(
             Plan plan,
@@ -103,14 +117,15 @@ public final class SaReconciler {
     }
 
     /**
-     * Whether, as of the last step, initiations fail again and again: then the daemon may lack what
-     * it was given.
+     * Returns whether the last step found repeated initiation failures, which suggests that the IKE daemon has lost its configuration.
      */
     public boolean isDoubtful() {
         return doubtful;
     }
 
-    /** What came of a connection that is not planned goes, at the latest when it is succeeded. */
+    /**
+     * Deletes the IKE SAs of unplanned connections, at the latest when the planned SA has replaced them.
+     */
     private void endUnplanned(
             ObservedPaths observed,
             Map<String, PeerPlan> planned,
@@ -144,7 +159,7 @@ public final class SaReconciler {
     private static void endBarred(PeerPlan peer, ObservedPaths observed, List<PathAction> actions) {
         for (var each : observed.with(peer)) {
             if (peer.detours().barred().contains(each.localAddress())) {
-                actions.add(terminate(peer.daemon(), each, "its uplink has used up its budget"));
+                actions.add(terminate(peer.daemon(), each, "its uplink has exhausted its data budget"));
             }
         }
     }
@@ -152,13 +167,12 @@ public final class SaReconciler {
     private static void beginHiddenAnew(
             PeerPlan peer, ObservedPaths observed, List<PathAction> actions) {
         for (var hidden : OrphanSaCleaner.hidden(peer, observed)) {
-            actions.add(terminate(peer.daemon(), hidden, "hidden by one of another plan"));
+            actions.add(terminate(peer.daemon(), hidden, "shadowed by an IKE SA from another plan"));
         }
     }
 
     /**
-     * Two standing associations of one connection: the newest stays, at both ends, once it is known
-     * to stand at both.
+     * Deletes all but the newest IKE SA of a connection, once inbound packets show that both ends have installed the newest SA.
      */
     private void foldDuplicates(
             Daemon daemon,
@@ -184,12 +198,14 @@ public final class SaReconciler {
             carrying.stream()
                     .filter(each -> each.id() != newest.id())
                     .forEach(
-                            old -> actions.add(terminate(daemon, old, "duplicate of a newer one")));
+                            old -> actions.add(terminate(daemon, old, "duplicate of a newer IKE SA")));
             duplicatesSince.remove(connection.name());
         }
     }
 
-    /** What only this end holds goes; then it is missing, and initiated. */
+    /**
+     * Deletes IKE SAs that the peer has lost, so that a later step initiates them again.
+     */
     private void endDead(
             Daemon daemon,
             Connection connection,
@@ -203,20 +219,20 @@ public final class SaReconciler {
         var last = renewals.get(name);
         for (var association : own) {
             if (silent.isDead(daemon, association) && RetryState.isDue(last, now)) {
-                // To begin anew what does not come to stand costs no more than to go on with it.
+                // Restarting an SA that is stuck connecting costs no more than waiting, so do not
+                // increase the backoff.
                 var before = IkeSas.isConnecting(association) ? null : last;
                 var next = RetryState.after(before, now, RENEWAL_MIN_MILLIS, RENEWAL_MAX_MILLIS);
                 renewals.put(name, next);
                 attempts.remove(name);
                 actions.add(
-                        terminate(daemon, association, "silent, while its peer's daemon answers"));
+                        terminate(daemon, association, "the tunnel is unresponsive, but the peer's IKE daemon responds"));
             }
         }
     }
 
     /**
-     * What carries a part of what is planned is begun anew now and then: the peer's plan may be the
-     * same by now, or its machine have the other family.
+     * Periodically re-establishes an IKE SA that covers only part of the planned traffic. The peer may have received the same plan or gained the other IP family in the meantime.
      */
     private void askForTheRest(
             Daemon daemon,
@@ -241,8 +257,8 @@ public final class SaReconciler {
                 if (last != null) {
                     var why =
                             oneFamily
-                                    ? "it carries one family only"
-                                    : "it carries what the peer's plan had in common with ours";
+                                    ? "covers only one IP family"
+                                    : "covers only the traffic common to the local plan" + " and the peer's plan";
                     actions.add(terminate(daemon, association, why));
                 }
             }
@@ -269,13 +285,13 @@ public final class SaReconciler {
                 doubtful = true;
                 doubtedAt = now;
             }
-            var cause = "tunnel to %s planned, and not standing".formatted(connection.remoteId());
+            var cause = "tunnel to %s is planned but not established".formatted(connection.remoteId());
             actions.add(new Initiate(daemon, connection, cause));
         }
     }
 
     public static Terminate terminate(Daemon daemon, IkeSa association, String why) {
-        var cause = "association of %s: %s".formatted(association.connection(), why);
+        var cause = "IKE SA of %s: %s".formatted(association.connection(), why);
         return new Terminate(daemon, association.id(), association.connection(), cause);
     }
 }

@@ -17,29 +17,34 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the second children of the tunnels to those who relay for a node, and has the best of them
- * carry. All select the same, so the newest takes the packets, and when its association ends the
- * one before it does, at once. Owned by one thread; times are milliseconds of a clock that never
- * jumps.
+ * Maintains the transit CHILD_SAs to a node's relays and directs traffic to the preferred relay. All transit CHILD_SAs have the same traffic selectors, so the newest is used, and the next newest takes over immediately when its IKE SA is deleted. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class TransitSaManager {
-    /** A new child is not sent by for so long: the other nodes have theirs by then. */
+    /**
+     * The delay before a new transit CHILD_SA is selected, which gives other nodes time to establish theirs.
+     */
     static final long SETTLE_MILLIS = 3_000;
 
-    /** While keys are replaced, a look may show no child at all. */
+    /**
+     * The time for which a missing CHILD_SA is tolerated, because a listing taken during a rekey may show no CHILD_SA.
+     */
     private static final long FLICKER_MILLIS = 1_000;
 
-    /** One exchange at a time, for children are numbered as they are begun, not as they stand. */
+    /**
+     * The time reserved for one IKE exchange. Exchanges run one at a time, because CHILD_SAs are numbered in the order of initiation rather than establishment.
+     */
     private static final long EXCHANGE_MILLIS = 1_000;
 
     private static final long RETRY_MIN_MILLIS = 2_000;
     private static final long RETRY_MAX_MILLIS = 1_800_000;
 
-    /** Nothing else may lead to the cloud. */
+    /**
+     * The maximum retry delay for a connector. It is short because the connector may be the only path to the cloud.
+     */
     private static final long RETRY_CONNECTOR_MILLIS = 4_000;
 
     /**
-     * After so many in vain the association goes: its other end keeps the plan that it began with.
+     * The number of failed attempts to add a transit CHILD_SA after which the IKE SA is deleted, because the peer keeps using the configuration with which that SA was created.
      */
     private static final int TRIES = 2;
 
@@ -52,7 +57,9 @@ public final class TransitSaManager {
 
     private record Standing(long since, long seenAt, long child) {}
 
-    /** Notes which of them have such a child. */
+    /**
+     * Records which of the peers currently have a transit CHILD_SA.
+     */
     public void look(List<PeerPlan> peers, Plan plan, ObservedPaths observed, long now) {
         long highest = 0;
         for (var peer : peers) {
@@ -81,7 +88,9 @@ public final class TransitSaManager {
         settled = true;
     }
 
-    /** Its association is being ended. */
+    /**
+     * Forgets the transit CHILD_SA of a peer whose IKE SA is being deleted.
+     */
     public void drop(PeerPlan peer) {
         standing.remove(peer.name());
     }
@@ -90,17 +99,23 @@ public final class TransitSaManager {
         return standing.containsKey(peer.name());
     }
 
-    /** By whom packets are meant to go, as of the last {@link #choose}; null for nobody. */
+    /**
+     * Returns the relay selected by the last call to {@link #choose}, or null if there is none.
+     */
     public @Nullable PeerPlan carrier() {
         return carrier;
     }
 
-    /** Whether nothing waits for time to pass. */
+    /**
+     * Returns whether no transit CHILD_SA or relay selection is pending.
+     */
     public boolean isSettled() {
         return settled;
     }
 
-    /** Asks for a child that is missing, of the first who is {@code fit} for it. */
+    /**
+     * Requests a missing transit CHILD_SA from the first peer that is {@code eligible}.
+     */
     public void widen(
             List<PeerPlan> peers,
             ObservedPaths observed,
@@ -131,18 +146,19 @@ public final class TransitSaManager {
                                     ? SaReconciler.terminate(
                                             peer.daemon(),
                                             own.getLast(),
-                                            "it does not relay what is planned")
+                                            "failed to add the planned transit CHILD_SA")
                                     : new PathAction.Widen(
                                             peer.daemon(),
                                             connection,
-                                            peer.name()
-                                                    + " is to relay, and has no child for that"));
+                                            "relay " + peer.name() + " has no transit CHILD_SA"));
                 }
             }
         }
     }
 
-    /** Has the first of them carry whose child has settled. */
+    /**
+     * Selects the first peer whose transit CHILD_SA has settled as the relay, and rekeys that CHILD_SA if it is not the newest.
+     */
     public void choose(List<PeerPlan> peers, long now, List<PathAction> actions) {
         var before = carrier == null ? null : carrier.name();
         var able = peers.stream().filter(this::stands).toList();
@@ -170,7 +186,7 @@ public final class TransitSaManager {
                             chosen.daemon(),
                             of(chosen).child(),
                             Objects.requireNonNull(chosen.connection()).name(),
-                            chosen.name() + " is the best that relays"));
+                            chosen.name() + " is the preferred relay"));
         }
     }
 

@@ -20,18 +20,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The edges that relay for a node while no connector answers (N5). Their tunnels lie in one daemon
- * with the direct ones, which select more closely: so a direct tunnel that is silent has to end
- * before a relay gets its packets. Owned by one thread; times are milliseconds of a clock that
- * never jumps.
+ * Falls back to relaying through other edge nodes while no connector is reachable. Relay tunnels share an IKE daemon with direct tunnels, whose traffic selectors are narrower, so an unresponsive direct tunnel must be deleted before its traffic can use the relay. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class EdgeRelays {
-    /** Until then the other end may not have the routes for its answers. */
+    /**
+     * The minimum age of a tunnel before it can be deleted as unresponsive. Until then the peer may not have installed the routes for its replies.
+     */
     static final Duration YOUNG = Duration.ofSeconds(4);
 
     /**
-     * Before it is begun anew: where IKE passes and ESP does not, each new one takes the packets
-     * again.
+     * The initial backoff before a deleted direct tunnel is initiated again. If IKE passes but ESP does not, each new tunnel blackholes the traffic again.
      */
     static final long REST_MIN_MILLIS = 5_000;
 
@@ -46,7 +44,9 @@ final class EdgeRelays {
         this.probes = probes;
     }
 
-    /** Sees to those that are willing, among the peers whose direct paths carry. */
+    /**
+     * Maintains transit CHILD_SAs with the edges that offer to relay and whose direct paths are healthy.
+     */
     void step(
             Plan plan,
             ObservedPaths observed,
@@ -64,9 +64,9 @@ final class EdgeRelays {
     }
 
     /**
-     * Ends what is in their way, and gives the one that relays; null where none would.
-     *
-     * @param asked the peers that this end goes on probing; the others say nothing by their silence
+     * Deletes unresponsive direct tunnels so that their traffic uses the relay edge.
+     * @param probedPeers the peers that this node probes continuously; missing replies from other peers are not evidence of a failure
+     * @return the edge that relays, or null if none is available
      */
     @Nullable PeerPlan takeOver(
             Plan plan,
@@ -90,7 +90,7 @@ final class EdgeRelays {
                                 SaReconciler.terminate(
                                         peer.daemon(),
                                         each,
-                                        "silent, while an edge that relays answers"))
+                                        "the tunnel is unresponsive, but a relay edge responds"))
                         .forEach(actions::add);
             }
         }
@@ -103,7 +103,9 @@ final class EdgeRelays {
                 .anyMatch(relay -> probes.isSilent(peer.address(), relay.address(), now));
     }
 
-    /** Whether nothing is to be begun with a peer for now, while an edge relays. */
+    /**
+     * Returns whether initiating a tunnel to the peer is suspended by backoff while an edge relays.
+     */
     boolean rests(PeerPlan peer, long now) {
         return !RetryState.isDue(rests.get(peer.address()), now);
     }

@@ -25,24 +25,27 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which of several connectors carries for a node (N7). It holds a tunnel to each that could carry
- * all; one at fault is ended here, which takes no exchange and costs the others nothing. One that
- * returns proves itself first, and nodes then come to it one after the other. Owned by one thread;
- * times are milliseconds of a clock that never jumps.
+ * Selects the active connector for a node that has several connectors. The node has a transit CHILD_SA to each connector, so failing over only requires deleting the faulty connector's IKE SA locally, without an IKE exchange. A recovered connector must pass a probation period, and nodes then return to it at staggered times. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class Failover {
-    /** A connector that returns has its records, and its tunnels to the others, by then. */
+    /**
+     * The initial probation period of a recovered connector, which is long enough for it to load its records and establish tunnels to the other connectors.
+     */
     static final long PROOF_MILLIS = 4_000;
 
     /** Doubles the hold-down time of a connector that fails within 10 s of its recovery. */
     private static final HoldDown HOLD_DOWN = new HoldDown(PROOF_MILLIS, 300_000, 10_000);
 
-    /** Between the turns of two nodes: a hundred come in a second. */
+    /**
+     * The delay between two consecutive nodes returning to a recovered connector, so that 100 nodes return per second.
+     */
     static final long TURN_MILLIS = 10;
 
     private static final int TURNS = 2_048;
 
-    /** Without a word from it, a connector is waited for so long. */
+    /**
+     * The time to wait for a connector's first reply or transit CHILD_SA.
+     */
     static final long PATIENCE_MILLIS = 3_000;
 
     private final ConnectorWatch watch = new ConnectorWatch();
@@ -54,9 +57,10 @@ final class Failover {
     private boolean decided = true;
 
     /**
-     * @param holds whether it could carry all
-     * @param since when that became so
-     * @param proof how long it has to answer before it is held again
+     * The failover state of one connector.
+     * @param hasTransit whether a transit CHILD_SA to the connector is established
+     * @param since the time at which {@code hasTransit} last changed
+     * @param probationMillis how long the connector must respond before it is used again
      */
     private record Course(boolean holds, long since, long proof) {}
 
@@ -73,7 +77,8 @@ final class Failover {
     }
 
     /**
-     * @param connectors those with a second child, best first
+     * Deletes the tunnels to faulty connectors, creates missing transit CHILD_SAs and selects the active connector.
+     * @param connectors the connectors for which a transit CHILD_SA is planned, in order of preference
      */
     void step(
             List<PeerPlan> connectors,
@@ -112,7 +117,7 @@ final class Failover {
 
     private @Nullable String fault(PeerPlan connector, List<PeerPlan> all) {
         return isBlocked(connector, all)
-                ? "it forwards nothing, while another connector does"
+                ? "the connector forwards no traffic, but another connector does"
                 : watch.fault(connector.address());
     }
 
@@ -122,7 +127,9 @@ final class Failover {
                 all.stream().filter(transits::stands).map(PeerPlan::address).toList());
     }
 
-    /** Ends the tunnels to a connector at fault; false when it is not. */
+    /**
+     * Deletes the IKE SAs to the connector if it is faulty, and returns whether they were deleted.
+     */
     private boolean end(
             PeerPlan connector,
             @Nullable String fault,
@@ -151,7 +158,9 @@ final class Failover {
         return true;
     }
 
-    /** Fabric addresses are given in a row, so their ends are turns that few share. */
+    /**
+     * Returns whether the connector has been healthy for its probation period plus this node's stagger delay. The delay is derived from the low bits of the fabric address, which few nodes share because addresses are allocated sequentially.
+     */
     private boolean isProven(PeerPlan connector, Plan plan, long now) {
         var own = Objects.requireNonNull(plan.ownAddress()).bytes().toArray();
         int turn =
@@ -185,7 +194,9 @@ final class Failover {
         return Objects.requireNonNull(courses.get(connector.name()));
     }
 
-    /** What the node has to say of them; null while what it said last is as good as anything. */
+    /**
+     * Returns the active connectors that this node should publish, or null if the previously published record should remain unchanged.
+     */
     @Nullable ActiveConnectors held() {
         return held;
     }
@@ -194,7 +205,9 @@ final class Failover {
         return transits.carrier();
     }
 
-    /** The fabric addresses to probe: none where there is nobody to compare with. */
+    /**
+     * Returns the fabric addresses of the connectors to probe. The set is empty if there are fewer than two connectors to compare.
+     */
     SortedSet<IpAddress> watched() {
         return watched;
     }

@@ -14,7 +14,9 @@ import io.selvedge.plan.PeerPlan;
 import io.selvedge.plan.PeerPlan.Daemon;
 import org.jspecify.annotations.Nullable;
 
-/** How a peer is reached, as its associations and the choice of a step show it. */
+/**
+ * Builds the {@link PeerPath} of a peer from its IKE SAs and from the path that {@link PathLogic} has selected.
+ */
 final class PathClassifier {
     private PathClassifier() {}
 

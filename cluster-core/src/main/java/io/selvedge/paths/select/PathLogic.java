@@ -45,17 +45,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides, for one node, which paths carry and what to do about its associations. A direct path
- * carries once a probe through it was answered, because only then does the other end hold the
- * tunnel too; it is left when it is silent while the relay answers. When another connection is
- * planned with the same peer, what the former carried it goes on to carry until the new one is
- * proven likewise. Where the plans of two ends differ and no relay helps, what both have in common
- * passes: records at least, by which they come to agree. Each step sees everything anew, so a lost
- * action is simply wanted again. Owned by one thread; times are milliseconds of a clock that never
- * jumps.
+ * Selects the path from one node to each of its peers and decides which IKE SAs to initiate or delete.
+ * <p>A direct path is used only after probes through it are answered, because only then is the tunnel known to be installed at both ends. The path is abandoned when it stops responding while the relay still responds. When the planned connection to a peer changes, traffic stays on the old SA until probes verify the new SA. If the two ends have different plans and no relay is available, the traffic common to both plans still passes, including the records that bring the plans into agreement.
+ * <p>Each step evaluates the full observed state, so a lost action is requested again. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class PathLogic {
-    /** Answers that a direct tunnel may miss before it is looked at each time. */
+    /**
+     * The number of replies that a direct tunnel may miss before each reply from the relay triggers a new step.
+     */
     static final int LATE = 2;
 
     private final ProbeLog probes;
@@ -70,12 +67,16 @@ public final class PathLogic {
     private final SaReconciler tunnels = new SaReconciler(silent);
     private final Map<String, PathStateMachine> machines = new HashMap<>();
 
-    /** By peer, the association that probes took when answers were last counted anew. */
+    /**
+     * For each peer, the id of the IKE SA that probes were using when the reply count was last reset.
+     */
     private final Map<String, Long> probed = new HashMap<>();
 
     private final SortedMap<String, PeerPath> paths = new TreeMap<>();
 
-    /** By fabric address, the largest packet that passes. */
+    /**
+     * The path MTU to each peer that has a reduced MTU, by fabric address.
+     */
     private final Map<IpAddress, Integer> limits = new HashMap<>();
 
     public PathLogic(ProbeLog probes) {
@@ -83,7 +84,9 @@ public final class PathLogic {
         this.edges = new EdgeRelays(probes);
     }
 
-    /** What to do now. */
+    /**
+     * Computes the routes and actions that are needed now, given the plan and the observed state.
+     */
     public PathDecision step(Plan plan, ObservedPaths observed, long now) {
         var actions = new ArrayList<PathAction>();
         silent.step(plan, observed, now);
@@ -163,11 +166,11 @@ public final class PathLogic {
                         && (carried.size() == peer.routes().size() || !isRelayUp())) {
                     carrying.add(peer.name());
                 }
-                lay(carried, "direct path answers", peer, routes);
+                lay(carried, "the direct path responds to probes", peer, routes);
             } else if (stands && (connector == null || connector.peer().equals(peer.peer()))) {
-                lay(into, "its tunnel stands", peer, routes);
+                lay(into, "the tunnel to the peer is established", peer, routes);
             } else if (peer.detours().elsewhere()) {
-                lay(routesTo(peer), "it holds another connector", peer, routes);
+                lay(routesTo(peer), "the peer uses another connector", peer, routes);
             }
             if (stands && !isUnsettled(peer, observed)) {
                 probeRoutes(plan, peer, into)
@@ -186,7 +189,9 @@ public final class PathLogic {
         some.forEach(route -> routes.put(route.key(), new Planned<>(route, why)));
     }
 
-    /** The peers without a tunnel whose packets take that of an edge, for no connector is left. */
+    /**
+     * Adds routes through the relay edge for peers that have no tunnel while no connector is reachable. Returns the relay edge for each such peer, by peer name.
+     */
     private static Map<String, PeerPlan> relayByEdge(
             @Nullable PeerPlan edge,
             Plan plan,
@@ -199,7 +204,7 @@ public final class PathLogic {
                     && !PeerSas.with(peer, observed).stand()) {
                 lay(
                         peer.detours().byEdge(),
-                        "no connector is left, and %s relays".formatted(edge.name()),
+                        "no connector is reachable, so edge %s relays".formatted(edge.name()),
                         peer,
                         routes);
                 relayed.put(peer.name(), edge);
@@ -215,9 +220,7 @@ public final class PathLogic {
     }
 
     /**
-     * Whether an association of another plan still connects beside a direct path that nobody needs
-     * yet. The peer would send by it a moment before it stands here; without answers, it stays on
-     * the relay.
+     * Returns whether an IKE SA from another plan is still connecting alongside a direct path that is not in use yet. The peer would send through that SA just before it is installed at this end. Withholding the probe routes keeps the peer on the relay until then.
      */
     private boolean isUnsettled(PeerPlan peer, ObservedPaths observed) {
         var planned = peer.connection();
@@ -231,7 +234,9 @@ public final class PathLogic {
                 && isRelayUp();
     }
 
-    /** Probes take the tunnel's device before anything else does. */
+    /**
+     * Returns the route that sends probes through the tunnel's device before other traffic uses the tunnel.
+     */
     private static List<ProbeRoute> probeRoutes(Plan plan, PeerPlan peer, List<PathRoute> into) {
         var own = plan.ownAddress();
         return own == null
@@ -244,10 +249,12 @@ public final class PathLogic {
     }
 
     private static Planned<IpResource> route(ProbeRoute route) {
-        return new Planned<>(route, new Reason("its tunnel stands, and is probed", List.of()));
+        return new Planned<>(route, new Reason("the tunnel to the peer is established and is being probed", List.of()));
     }
 
-    /** Notes the largest packet that passes to a peer; 0 when the device's own does. */
+    /**
+     * Sets the path MTU to a peer, in bytes. A value of 0 means that the tunnel device's MTU applies.
+     */
     public void limit(IpAddress peer, int mtu) {
         if (mtu == 0) {
             limits.remove(peer);
@@ -261,7 +268,9 @@ public final class PathLogic {
         return peer.routes().stream().map(route -> route.limited(mtu)).toList();
     }
 
-    /** Whether a route stands, for packets of whatever size. */
+    /**
+     * Returns whether the route is installed, with any MTU.
+     */
     private static boolean stands(PathRoute route, ObservedPaths observed) {
         var way = route.limited(0).key();
         var first = observed.routes().tailSet(way);
@@ -269,7 +278,9 @@ public final class PathLogic {
                 && (first.getFirst().equals(way) || first.getFirst().startsWith(way + " mtu "));
     }
 
-    /** Notes that a peer's daemon answered a knock. */
+    /**
+     * Records that a peer's IKE daemon replied to an IKE probe.
+     */
     public void answered(IkeProbe knock, long now) {
         silent.answered(knock);
         udp.recordReply(knock, now);
@@ -277,34 +288,35 @@ public final class PathLogic {
     }
 
     /**
-     * Notes that one of {@link PathDecision#watched} answered; true when the next step is due now.
+     * Records a probe reply from one of the {@link PathDecision#monitoredConnectors}, and returns whether the next step should run immediately.
      */
     public boolean watched(IpAddress connector, long now) {
         return relays.failover().answered(connector, now);
     }
 
-    /** Notes that one of {@link PathDecision#watched} did not answer in time. */
+    /**
+     * Records a probe timeout for one of the {@link PathDecision#monitoredConnectors}.
+     */
     public void missed(IpAddress connector, long now) {
         relays.failover().missed(connector, now);
     }
 
-    /** Notes what became of a probe that went to a connector as pods' packets do. */
+    /**
+     * Records the result of a health probe to the pod network behind a connector.
+     */
     public void podsProbed(IpAddress connector, boolean answered, long now) {
         relays.failover().podsProbed(connector, answered, now);
     }
 
     /**
-     * Notes an answer of one of {@link NatTraversalActions#reflectors}; true when the next step is
-     * due now.
+     * Records a response from one of the {@link NatTraversalActions#stunServers}, and returns whether the next step should run immediately.
      */
     public boolean reflected(StunResult seen) {
         return mappings.reflected(seen);
     }
 
     /**
-     * Whether the answer that a probe just got may change a path, so that the next step is due now:
-     * it proves a direct path that does not carry yet, or it is the relay's and a direct tunnel has
-     * been missing answers meanwhile. That all go on answering leads to nothing.
+     * Returns whether a probe reply may change a path, so that the next step should run immediately. This is the case if the reply verifies a direct path that is not in use yet, or if it comes from the relay while a direct tunnel is missing replies.
      */
     public boolean isNews(Plan plan, IpAddress answering, long now) {
         var direct =
@@ -320,18 +332,24 @@ public final class PathLogic {
                         .anyMatch(peer -> probes.missed(peer.address(), answering, now) >= LATE);
     }
 
-    /** Whether a direct path carried a peer's packets, as of the last step. */
+    /**
+     * Returns whether traffic to the peer used a direct or LAN path as of the last step.
+     */
     public boolean isCarried(PeerPlan peer) {
         var path = paths.get(peer.name());
         return path != null && (path.way() == Way.DIRECT || path.way() == Way.LAN);
     }
 
-    /** How each peer is reached, as of the last step, by the peer's name. */
+    /**
+     * Returns the path to each peer as of the last step, by peer name.
+     */
     public SortedMap<String, PeerPath> paths() {
         return new TreeMap<>(paths);
     }
 
-    /** Which of a peer's routes its direct tunnels carry. */
+    /**
+     * Returns the routes to a peer that should use its direct tunnels.
+     */
     private List<PathRoute> carried(
             Plan plan, PeerPlan peer, ObservedPaths observed, long now, Map<String, String> left) {
         var before = routesTo(peer).stream().filter(route -> stands(route, observed)).toList();
@@ -355,9 +373,9 @@ public final class PathLogic {
         var machine = machines.computeIfAbsent(peer.name(), _ -> new PathStateMachine());
         var state = machine.step(inputs, now);
         if (routed && state == State.NO_TUNNEL) {
-            left.put(peer.name(), "its direct tunnel is gone");
+            left.put(peer.name(), "the direct tunnel is no longer established");
         } else if (routed && state == State.HOLD_DOWN) {
-            left.put(peer.name(), "direct path silent, relay answers");
+            left.put(peer.name(), "the direct path does not respond to probes, but the relay does");
             probes.forget(peer.address());
         }
         return switch (state) {
@@ -371,7 +389,9 @@ public final class PathLogic {
         };
     }
 
-    /** Whether what was planned with a peer before is needed no more. */
+    /**
+     * Returns whether the planned IKE SA with a peer has taken over, so that SAs from earlier plans are no longer needed.
+     */
     private boolean hasSucceeded(PeerPlan peer, ObservedPaths observed, long now) {
         var tunnels = PeerSas.with(peer, observed);
         var connection = Objects.requireNonNull(peer.connection());
@@ -382,7 +402,8 @@ public final class PathLogic {
         if (connection.transit() == null
                 && tunnels.former().stream().anyMatch(each -> !each.transit().isEmpty())) {
             return connection
-                    .initiator(); // The narrow child of before takes all that could prove it.
+                    .initiator(); // The old, narrower CHILD_SA gets all packets that could verify
+                                  // the new SA.
         }
         return tunnels.succeed()
                 && tunnels.own().stream().anyMatch(each -> IkeSas.hasTransit(each, connection));

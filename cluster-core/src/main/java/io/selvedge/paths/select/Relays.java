@@ -21,8 +21,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which connector relays for a node: the best of several (N7). Owned by one thread; times are
- * milliseconds of a clock that never jumps.
+ * Selects the connector that relays a node's traffic, and tracks whether any connector is reachable. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class Relays {
     private final Failover failover = new Failover();
@@ -33,7 +32,10 @@ final class Relays {
     private boolean stranded;
     private Map<String, Long> heard = Map.of();
 
-    /** Sees to the connectors; {@code silent} are the peers whose tunnels answer nothing. */
+    /**
+     * Maintains the tunnels to connectors and updates the selected connector.
+     * @param unresponsive the fabric addresses of peers whose tunnels are unresponsive
+     */
     void step(
             Plan plan,
             ObservedPaths observed,
@@ -70,7 +72,7 @@ final class Relays {
     }
 
     /**
-     * A tunnel that ends is silent no more, so it takes a packet to tell that a connector is back.
+     * Updates whether the node is cut off from all connectors. A deleted tunnel is no longer reported as unresponsive, so only an inbound packet shows that a connector has recovered.
      */
     private void judge(ObservedPaths observed, Set<IpAddress> silent) {
         var before = heard;
@@ -90,7 +92,9 @@ final class Relays {
         }
     }
 
-    /** Nodes come to a connector, whatever others it goes to itself. */
+    /**
+     * Returns whether the plan belongs to a connector, which accepts tunnels from nodes and may also initiate tunnels to other connectors.
+     */
     static boolean isConnector(Plan plan) {
         return plan.peers().values().stream()
                 .filter(peer -> peer.daemon() == Daemon.RELAY)
@@ -104,17 +108,23 @@ final class Relays {
         return transit != null && transit.local().equals(transit.remote());
     }
 
-    /** Best first; none on a connector. */
+    /**
+     * Returns the node's connectors in order of preference, or an empty list on a connector.
+     */
     List<PeerPlan> connectors() {
         return connectors;
     }
 
-    /** The one whose tunnel takes what no other does; null while none stands. */
+    /**
+     * Returns the connector that relays all traffic without a direct path, or null if no connector tunnel is established.
+     */
     @Nullable PeerPlan connector() {
         return connector;
     }
 
-    /** Whether no connector answers. */
+    /**
+     * Returns whether no connector responds.
+     */
     boolean isStranded() {
         return stranded;
     }

@@ -16,39 +16,38 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses among a host's uplinks (O9), by knocks from each at the IKE daemons of peers. One is left
- * for what another does better; where all fail alike, nothing changes. Goes in rounds of a second;
- * owned by one thread.
+ * Selects one of a host's uplinks by sending IKE probes from each uplink to the IKE daemons of peers. The selector leaves a failing uplink only if another uplink performs better, so nothing changes if all uplinks fail equally. Works in rounds of one second. Not thread-safe.
  */
 public final class UplinkSelector {
-    /** Knocks at a door in a round: of an uplink in doubt, and of one that is waited for. */
+    /**
+     * The number of IKE probes per endpoint and round while the active uplink is suspect. A preferred uplink that is awaiting failback gets {@link #TRIAL_PROBES} instead.
+     */
     static final int BURST = 6;
 
     static final int TRIAL = 2;
 
-    /** Rounds that are judged together. */
+    /**
+     * The number of recent rounds that are evaluated together.
+     */
     private static final int WINDOW = 3;
 
     /**
-     * Rounds without a loss after which a better one is returned to; doubled each time it soon
-     * fails again.
+     * The number of loss-free rounds required before failing back to a preferred uplink. The number doubles each time that uplink fails again soon after a failback.
      */
     static final int PATIENCE = 10;
 
     private static final HoldDown HOLD_DOWN = new HoldDown(PATIENCE, 320, 60);
 
     /**
-     * Of a trouble that lasts, a metered uplink is asked in so many of the first rounds of each
-     * minute.
+     * The number of rounds at the start of each minute in which a metered uplink is probed during a prolonged failure.
      */
     private static final int METERED_ROUNDS = 6;
 
     private static final int MINUTE = 60;
 
     /**
-     * An uplink that may be taken.
-     *
-     * @param doors where to knock; none before a plan tells
+     * An uplink that can be selected.
+     * @param endpoints the IKE daemons to probe; empty until a plan is available
      */
     public record Offer(Uplink uplink, Watching watching, List<IkeProbe> doors) {
         public Offer {
@@ -56,12 +55,18 @@ public final class UplinkSelector {
         }
     }
 
-    /** When an uplink is asked while it carries. */
+    /**
+     * The policy for probing an uplink while it is active.
+     */
     public enum Watching {
         ALWAYS,
-        /** When tunnels fail. */
+        /**
+         * The uplink is probed only when tunnels fail.
+         */
         IN_DOUBT,
-        /** The same, and seldom while that lasts. */
+        /**
+         * The uplink is probed only when tunnels fail, and at a reduced rate if the failure persists.
+         */
         METERED
     }
 
@@ -76,7 +81,9 @@ public final class UplinkSelector {
         int clean;
         long patience = PATIENCE;
 
-        /** By the door that answered best: a peer that is away is not the uplink's fault. */
+        /**
+         * Finishes the round, counting only the endpoint with the most replies, so that an offline peer does not count against the uplink.
+         */
         void conclude() {
             if (asking > 0) {
                 var best =
@@ -123,17 +130,23 @@ public final class UplinkSelector {
     private long round;
     private long returnedAt = Long.MIN_VALUE / 2;
 
-    /** Begins with the one that was chosen before, if that is offered. */
+    /**
+     * Creates a selector that starts with the previously selected uplink, if that uplink is still a candidate.
+     */
     public UplinkSelector(@Nullable Uplink before) {
         chosen = before;
     }
 
-    /** Null while none is offered. */
+    /**
+     * Returns the selected uplink, or null if there are no candidates.
+     */
     public @Nullable Uplink chosen() {
         return chosen;
     }
 
-    /** Notes the answer to a knock of this round. */
+    /**
+     * Records a reply to an IKE probe that was sent from the given uplink in this round.
+     */
     public void answered(Uplink by, IkeProbe door) {
         var line = lines.get(by);
         if (line != null) {
@@ -142,10 +155,9 @@ public final class UplinkSelector {
     }
 
     /**
-     * Ends a round, chooses, and gives the knocks of the next.
-     *
-     * @param offers the best first
-     * @param doubt whether a tunnel to a connector does not carry
+     * Finishes the current round, selects an uplink, and returns the IKE probes to send from each uplink in the next round.
+     * @param candidates the available uplinks, in order of preference
+     * @param tunnelsFailing whether the tunnels to the connectors are unhealthy
      */
     public Map<Uplink, List<IkeProbe>> next(List<Offer> offers, boolean doubt) {
         round++;

@@ -13,18 +13,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An endpoint of a service as one node believes it: what the API said, and what its own node says
- * against that.
- *
- * @param pod with its address, and in the condition that counts
- * @param claim of its node, where that changes anything
+ * A Service endpoint as reported by the Kubernetes API, with any correction published by the node that runs the pod.
+ * @param pod the pod, with its effective address and readiness
+ * @param claim the correction from the pod's node; null if the node's report changes nothing
  */
 public record Candidate(ServiceSpec.Pod pod, IpAddress address, LocalPods.@Nullable Entry claim) {
     public boolean isGone() {
         return claim != null && claim.claim() == LocalPods.Claim.GONE;
     }
 
-    /** All of a service, those that are gone too. */
+    /**
+     * Returns all endpoints of a Service, including those whose pods no longer exist according to their nodes.
+     */
     static List<Candidate> of(
             ServiceSpec spec, Map<Subject, List<LocalPods.Entry>> claims, EndpointLocality around) {
         var all = new ArrayList<Candidate>();
@@ -73,7 +73,9 @@ public record Candidate(ServiceSpec.Pod pod, IpAddress address, LocalPods.@Nulla
                 differs ? entry : null);
     }
 
-    /** Else one stolen edge could answer for any service of its Community. */
+    /**
+     * Returns whether a node may add an endpoint that the API does not list. A remote node may do so only if the Service already has a pod in the same site; otherwise one compromised edge could impersonate any Service in its Community.
+     */
     private static boolean mayAdd(ServiceSpec spec, Subject node, EndpointLocality around) {
         var claimant = around.grant(node);
         return node.equals(around.self())
@@ -84,10 +86,12 @@ public record Candidate(ServiceSpec.Pod pod, IpAddress address, LocalPods.@Nulla
                                         other != null && other.site().equals(claimant.site())));
     }
 
-    /** As the API will say it: hinted as the others are, listening as its namesake did. */
+    /**
+     * Builds the endpoint that the API is expected to list for a new pod. It gets topology hints if the other endpoints have them, and the hostname and target ports of a listed pod with the same name.
+     */
     private static Candidate added(
             ServiceSpec spec, Subject node, LocalPods.Entry entry, EndpointLocality around) {
-        var grant = Objects.requireNonNull(around.grant(node), "pods without a grant");
+        var grant = Objects.requireNonNull(around.grant(node), "the node that reports the pod has no grant");
         var like =
                 spec.pods().stream()
                         .filter(pod -> pod.name().equals(entry.pod()))

@@ -10,13 +10,13 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * An endpoint as a name lists it. Unlike a {@link EndpointSelector}, a name leaves out only what is
- * not ready: the peers of a StatefulSet have to know of each other in a cut, too.
- *
- * @param nearness the first step that it shares with this node; {@code ALL} where none is asked for
+ * A Service endpoint with its rank in DNS answers. Unlike {@link EndpointSelector}, DNS omits only endpoints that are not ready and still lists unreachable ones, because the members of a StatefulSet must find each other during a network partition.
+ * @param nearness the first topology level that the endpoint shares with this node; {@code ALL} if no topology preference applies
  */
 public record DnsEndpoint(Candidate candidate, Verdict verdict, Nearness nearness) {
-    /** Those that have no name come last. */
+    /**
+     * The verdicts from best to worst. Verdicts that exclude an endpoint from DNS answers come last.
+     */
     private static final List<Verdict> RANKS =
             List.of(
                     Verdict.CHOSEN,
@@ -27,7 +27,9 @@ public record DnsEndpoint(Candidate candidate, Verdict verdict, Nearness nearnes
                     Verdict.UNREADY,
                     Verdict.GONE);
 
-    /** The better first. */
+    /**
+     * Orders endpoints from best to worst, by verdict and then by topological distance.
+     */
     public static final Comparator<DnsEndpoint> ORDER =
             Comparator.comparingInt((DnsEndpoint each) -> RANKS.indexOf(each.verdict))
                     .thenComparing(DnsEndpoint::nearness);
@@ -48,7 +50,9 @@ public record DnsEndpoint(Candidate candidate, Verdict verdict, Nearness nearnes
                         .orElse(Nearness.ALL));
     }
 
-    /** Whether it is in answers at all. */
+    /**
+     * Returns whether the endpoint is included in DNS answers.
+     */
     public boolean isNamed() {
         return RANKS.indexOf(verdict) <= RANKS.indexOf(Verdict.OUT_OF_REACH);
     }

@@ -21,7 +21,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** How all that may answer for a service lies, as seen from one node at one moment. Immutable. */
+/**
+ * An immutable snapshot of the reachability, link quality and topology of Service endpoints, as seen from one node.
+ */
 public final class EndpointLocality {
     private final View view;
     private final Plan plan;
@@ -53,28 +55,34 @@ public final class EndpointLocality {
                                 .orElse(null);
     }
 
-    /** How packets get to an endpoint. */
+    /**
+     * The ways in which packets can reach an endpoint.
+     */
     public enum Way {
         HERE,
         TUNNEL,
-        /** To what is no node of the fabric, in clear. */
+        /**
+         * The endpoint is outside the fabric, so packets reach it unencrypted over the underlay.
+         */
         UNDERLAY,
-        /** The filter lets none pass. */
+        /**
+         * The packet filter allows no traffic to the endpoint.
+         */
         NONE
     }
 
     /**
-     * @param to the address that packets are given: of a host at the end of a tunnel, its gateway
+     * The route to an endpoint.
+     * @param to the destination address for packets; for a host that is reached through a tunnel, the gateway address of its pod CIDR
      */
     record Route(Way way, IpAddress to, PeerLink link) {}
 
     /**
-     * Null where the node serves no services.
-     *
-     * @param plan that the machine holds
-     * @param former is spared work where the filter is the same
+     * Returns the snapshot for a view and plan, or null if Selvedge does not proxy Services on this node.
+     * @param plan the plan that is applied to the host
+     * @param previous the previous snapshot, whose derived data is reused if the plan is the same; may be null
      */
-    @SuppressWarnings("ReferenceEquality") // a plan shares its filter with the former
+    @SuppressWarnings("ReferenceEquality") // the same plan object has the same filter
     public static @Nullable EndpointLocality of(
             View view, Plan plan, Map<Subject, PeerLink> links, @Nullable EndpointLocality former) {
         var grant = view.grant(plan.self());
@@ -92,7 +100,9 @@ public final class EndpointLocality {
                 former != null && former.plan == plan ? former.reached : reached(plan, ground));
     }
 
-    /** The same, and also where another's proxy serves: names are answered there, too. */
+    /**
+     * Returns the snapshot for answering DNS queries. Unlike {@link #of}, it also exists on nodes where another proxy, such as kube-proxy, handles Services.
+     */
     static @Nullable EndpointLocality ofNames(View view, Plan plan, Map<Subject, PeerLink> links) {
         var grant = view.grant(plan.self());
         return grant == null || !plan.cni().isEmpty()
@@ -106,7 +116,9 @@ public final class EndpointLocality {
                         new TreeSet<>());
     }
 
-    /** What the filter lets own pods talk to. */
+    /**
+     * Returns the prefixes that the packet filter allows local pods to reach.
+     */
     private static NavigableSet<Cidr> reached(Plan plan, ServiceBaseConfig ground) {
         var reached = new TreeSet<Cidr>();
         for (var pods : ground.pods()) {
@@ -160,13 +172,15 @@ public final class EndpointLocality {
             return new Route(Way.HERE, address, PeerLink.SOUND);
         }
         var gateway = gateway(node, address);
-        // A node's own address may be anybody's on this LAN.
+        // A remote node's address could belong to any host on the local LAN.
         return gateway == null
                 ? new Route(node == null ? Way.UNDERLAY : Way.NONE, address, PeerLink.SOUND)
                 : new Route(Way.TUNNEL, gateway, link(node));
     }
 
-    /** By which a host is reached through a tunnel; null where it is not. */
+    /**
+     * Returns the gateway address at which a host is reachable through a tunnel, or null if there is none.
+     */
     private @Nullable IpAddress gateway(@Nullable Subject node, IpAddress host) {
         var grant = grant(node);
         var settings = view.settings();
@@ -178,13 +192,15 @@ public final class EndpointLocality {
     }
 
     private boolean isReached(IpAddress address) {
-        // Prefixes of nodes lie apart, but that of a whole cloud may hold its connector's.
+        // Pod CIDRs of nodes are disjoint, but the cloud's pod prefix may contain the connector's.
         var before = reached.floor(address.asCidr());
         return (before != null && before.contains(address))
                 || holds(plan.cloud().hosts().far(), address);
     }
 
-    /** No host has such an address: an endpoint there would lead pods to the fabric's own ports. */
+    /**
+     * Returns whether the address is in a cluster, service or fabric CIDR. No host has such an address, and an endpoint there could direct pods to the fabric's own ports.
+     */
     private boolean isOfOverlay(IpAddress address) {
         var settings = view.settings();
         return settings != null
@@ -193,7 +209,9 @@ public final class EndpointLocality {
                         || settings.payload().fabricCidr().contains(address));
     }
 
-    /** What is no peer lies behind the connector. The farther of both ends' words counts. */
+    /**
+     * Returns the link used to reach a node, which is the link to the connector if the node is not a peer. The distance is the larger of the values that the two ends report.
+     */
     private PeerLink link(@Nullable Subject node) {
         var by = node != null && plan.peers().containsKey(node) ? node : connector;
         var link = by == null ? PeerLink.SOUND : links.getOrDefault(by, PeerLink.SOUND);
@@ -202,7 +220,8 @@ public final class EndpointLocality {
     }
 
     /**
-     * @param zone of an endpoint whose node this one does not know
+     * Returns whether an endpoint's node shares the given topology level with the local node.
+     * @param zone the endpoint's zone, used if its node is unknown
      */
     boolean shares(Nearness what, @Nullable Subject node, String zone) {
         var there = grant(node);
@@ -217,7 +236,9 @@ public final class EndpointLocality {
         };
     }
 
-    /** The nodes that lie otherwise than before; null when all may. */
+    /**
+     * Returns the nodes whose reachability, link or topology differs from the previous snapshot, or null if any node may be affected.
+     */
     @Nullable Set<Subject> movedSince(EndpointLocality before, Set<Subject> rewritten) {
         if (!standing().equals(before.standing())
                 || !ground.equals(before.ground)
@@ -240,12 +261,16 @@ public final class EndpointLocality {
                 : null;
     }
 
-    /** All of the own grant that a choice of endpoints looks at. */
+    /**
+     * Returns the fields of the local node's grant that endpoint selection depends on.
+     */
     private List<Object> standing() {
         return List.of(own.name(), own.roles(), own.site(), own.zone(), own.region());
     }
 
-    /** Adds whom this reaches otherwise than another does; false when that cannot be told. */
+    /**
+     * Adds the nodes whose link or reachability differs from the other snapshot. Returns false if they cannot all be identified.
+     */
     private boolean addLinked(EndpointLocality other, Set<Subject> moved) {
         links.forEach((peer, link) -> {
             if (!link.equals(other.links.getOrDefault(peer, PeerLink.SOUND))) {
@@ -271,7 +296,7 @@ public final class EndpointLocality {
         return true;
     }
 
-    @SuppressWarnings("ReferenceEquality") // a shortcut
+    @SuppressWarnings("ReferenceEquality") // fast path
     private boolean isOfSamePlan(EndpointLocality other) {
         return plan == other.plan;
     }

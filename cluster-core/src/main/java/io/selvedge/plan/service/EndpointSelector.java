@@ -14,12 +14,12 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Which endpoints get the new connections of one node, and why each other does not. First goes what
- * cannot or must not answer; then each preference leaves out the rest, unless it would leave none.
- * So no endpoint that is known to be dead is taken while one that lives is in reach.
+ * Selects the Service endpoints that receive new connections on one node, and records why each other endpoint is excluded. It first removes endpoints that cannot or must not be used. It then applies each preference in turn, skipping a preference that would leave no endpoint. An endpoint that is known to be down is therefore never selected while a working one is reachable.
  */
 public final class EndpointSelector {
-    /** By so many doublings of the round trip an endpoint is farther than the nearest to be far. */
+    /**
+     * The latency threshold for excluding an endpoint as too far away, in doublings of the round-trip time of the nearest endpoint.
+     */
     static final int FAR = 2;
 
     private final ServiceSpec spec;
@@ -28,7 +28,9 @@ public final class EndpointSelector {
     private final List<Judged> left = new ArrayList<>();
     private Rule rule = Rule.ALL;
 
-    /** Why an endpoint gets no new connections, or that it does. */
+    /**
+     * The outcome of endpoint selection: {@code CHOSEN}, or the reason why the endpoint receives no new connections.
+     */
     public enum Verdict {
         CHOSEN,
         GONE,
@@ -42,7 +44,9 @@ public final class EndpointSelector {
         FAR,
         NOT_NEAREST;
 
-        /** Whether flows that stand may go on. */
+        /**
+         * Returns whether existing flows to an excluded endpoint may continue.
+         */
         boolean lingers() {
             return switch (this) {
                 case DRAINING, UNENCRYPTED, SHAKY, FAR, NOT_NEAREST -> true;
@@ -51,7 +55,9 @@ public final class EndpointSelector {
         }
     }
 
-    /** Which rule of nearness has chosen. */
+    /**
+     * The traffic policy, topology hint or topology level that determined the selection.
+     */
     public enum Rule {
         LOCAL_POLICY,
         NODE_HINTS,
@@ -64,9 +70,8 @@ public final class EndpointSelector {
     }
 
     /**
-     * An endpoint with what became of it.
-     *
-     * @param to the address that packets are given
+     * An endpoint with its route and the outcome of the selection.
+     * @param to the destination address for packets to the endpoint
      */
     public record Judged(
             Candidate candidate, Way way, IpAddress to, PeerLink link, Verdict verdict) {
@@ -76,7 +81,8 @@ public final class EndpointSelector {
     }
 
     /**
-     * @param local whether only the node's own may answer
+     * Runs the selection.
+     * @param local whether only endpoints on the local node may be selected
      */
     EndpointSelector(
             ServiceSpec spec, List<Candidate> candidates, boolean local, EndpointLocality around) {
@@ -114,7 +120,9 @@ public final class EndpointSelector {
         return rule;
     }
 
-    /** All endpoints, first the chosen ones. */
+    /**
+     * Returns all endpoints with their verdicts, the selected ones first.
+     */
     public List<Judged> judged() {
         return Collections.unmodifiableList(judged);
     }
@@ -135,7 +143,7 @@ public final class EndpointSelector {
     }
 
     /**
-     * KEP-3015: hints of a kind count when all that are ready have them, and one is for this node.
+     * Applies topology hints as specified in KEP-3015. Node or zone hints are used only if every ready endpoint has them and at least one hint matches this node.
      */
     private void preferHinted(List<Judged> ready) {
         if (ready.stream().noneMatch(each -> each.traits().forNodes().isEmpty())

@@ -9,18 +9,20 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Hysteresis between what probes say of peers and where connections go: a way is left at once, and
- * trusted again after a while, which doubles each time that it fails again soon. Owned by one
- * thread; times are milliseconds of a clock that never jumps.
+ * Damps flapping peer health before it affects Service load balancing. A failing link is avoided immediately, and is preferred again only after a probation period that doubles with each repeated failure. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class FlapDamping {
-    /** Longer than a path takes to change to the relay. */
+    /**
+     * The time for which a peer must be unresponsive before its link is considered down. It is longer than a failover to the relay takes.
+     */
     static final long FALLEN_MILLIS = 2_000;
 
     static final long PROBATION_MILLIS = 2_000;
     static final long PROBATION_MAX_MILLIS = 64_000;
 
-    /** Sound for so long, a way is forgiven. */
+    /**
+     * The time for which a link must stay healthy after its probation before the probation period is reset.
+     */
     static final long FORGIVEN_MILLIS = 120_000;
 
     private static final HoldDown HOLD_DOWN =
@@ -28,12 +30,15 @@ public final class FlapDamping {
 
     private final Map<Subject, Course> courses = new HashMap<>();
 
-    /** What probes say of a peer. */
+    /**
+     * The probe result for a peer: its health, and its distance as defined in {@link io.selvedge.model.PeerLatencies}.
+     */
     public record Probed(Health health, int distance) {}
 
     /**
-     * @param since when its health became what it is
-     * @param probation how long it has to carry to be sound; 0 while it never failed
+     * The damping state of one peer.
+     * @param since the time of the last health change
+     * @param probation the time for which the peer must be healthy before its link is stable again; 0 if it has never failed
      */
     private record Course(Health health, long since, long probation, PeerLink link) {
         Course told(Probed probed, long now) {
@@ -74,7 +79,9 @@ public final class FlapDamping {
         }
     }
 
-    /** Takes what is said of all peers now. */
+    /**
+     * Records the current probe results of all peers, and forgets peers that are not in the map.
+     */
     public void probed(Map<Subject, Probed> peers, long now) {
         courses.keySet().retainAll(peers.keySet());
         peers.forEach((peer, probed) ->
@@ -85,7 +92,9 @@ public final class FlapDamping {
                                 .told(probed, now)));
     }
 
-    /** How all ways are taken to be. */
+    /**
+     * Returns the damped state of the link to each peer at the given time.
+     */
     public Map<Subject, PeerLink> at(long now) {
         courses.replaceAll((_, course) -> course.at(now));
         var links = new HashMap<Subject, PeerLink>();
@@ -93,7 +102,9 @@ public final class FlapDamping {
         return links;
     }
 
-    /** When that changes by itself; {@link Long#MAX_VALUE} for never. */
+    /**
+     * Returns the next time at which a link state can change without new probe results, or {@link Long#MAX_VALUE} if there is none.
+     */
     public long due(long now) {
         return courses.values().stream()
                 .mapToLong(Course::due)

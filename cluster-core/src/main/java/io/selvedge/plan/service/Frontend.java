@@ -7,14 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One address and port of a service on one node, and where new connections to it go.
- *
- * @param service as {@code namespace/name}
- * @param backends sorted; with none, connections are refused
- * @param lingering others to which UDP flows that stand may go on
- * @param affinitySeconds how long a client stays with its backend; 0 is not at all
- * @param hairpins the addresses of backends that are pods of this node, and so may be their own
- *     clients
+ * One address and port of a Service on a node, with the backends that receive its new connections.
+ * @param service the Service, as {@code namespace/name}
+ * @param backends the sorted backends; if the list is empty, connections are rejected
+ * @param lingering other backends to which existing UDP flows may continue
+ * @param affinitySeconds the session affinity timeout in seconds; 0 disables affinity
+ * @param hairpins the addresses of backends that are local pods and can therefore be their own clients
  */
 public record Frontend(
         String service,
@@ -29,20 +27,32 @@ public record Frontend(
         hairpins = List.copyOf(hairpins);
     }
 
-    /** By which way connections come. */
+    /**
+     * The ways in which a connection can arrive at a Service.
+     */
     public enum Kind {
         CLUSTER_IP,
-        /** At any address of the node. */
+        /**
+         * A NodePort, at any address of the node.
+         */
         NODE_PORT,
-        /** The same out of a tunnel, which leads into no other: to this node's own alone. */
+        /**
+         * A NodePort connection that arrives through a tunnel. It uses only local backends, because it cannot be forwarded into another tunnel.
+         */
         NODE_PORT_OF_PEERS,
-        /** The same from outside the cluster, where the traffic policy is {@code Local}. */
+        /**
+         * A NodePort connection from outside the cluster to a Service whose external traffic policy is {@code Local}.
+         */
         NODE_PORT_OF_STRANGERS,
-        /** At the node's gateway, out of a tunnel, for what listens in its host's network. */
+        /**
+         * A connection through a tunnel to the node's gateway address, for a backend that listens in the host network.
+         */
         HOST_PORT
     }
 
-    /** A transport that services have. */
+    /**
+     * A transport protocol that Services support.
+     */
     public enum Protocol {
         TCP(6),
         UDP(17),
@@ -54,12 +64,16 @@ public record Frontend(
             this.number = number;
         }
 
-        /** As IANA has it. */
+        /**
+         * Returns the IANA protocol number.
+         */
         public int number() {
             return number;
         }
 
-        /** Null for one that only newer versions know. */
+        /**
+         * Returns the protocol with the given name, or null if this version does not support it.
+         */
         public static @Nullable Protocol named(String name) {
             return switch (name) {
                 case "TCP" -> TCP;
@@ -71,13 +85,14 @@ public record Frontend(
     }
 
     /**
-     * What a connection is told by.
-     *
-     * @param address of a NodePort, the node's gateway of that family
+     * The key by which a connection is matched to a frontend.
+     * @param address the destination address; for a NodePort, the node's gateway address of the same IP family
      */
     public record Entry(Kind kind, IpAddress address, Protocol protocol, int port) {}
 
-    /** Where a connection is sent. */
+    /**
+     * The address and port to which a Service connection is forwarded.
+     */
     public record Backend(IpAddress address, int port) implements Comparable<Backend> {
         @Override
         public int compareTo(Backend other) {

@@ -25,25 +25,32 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The frontends of one node, carried from change to change. It keeps none of them: what a change
- * touches is planned twice, as it was and as it is. Owned by one thread.
+ * Computes the Service frontends of one node and their incremental changes. It does not store the frontends: each Service that a change affects is planned twice, with the old and the new inputs. Not thread-safe.
  */
 public final class FrontendTable {
-    /** Of more services than these, it is cheaper to look at the machine. */
+    /**
+     * The maximum number of Services in an incremental update. Above this, a full resync with the host is cheaper.
+     */
     private static final int TOUCHED_MAX = 1_000;
 
     private static final String HOSTS = "the host's network";
 
-    /** By service and node. */
+    /**
+     * The pod reports published by nodes, by Service and then by node.
+     */
     private final Map<String, SortedMap<Subject, List<LocalPods.Entry>>> claims = new HashMap<>();
 
-    /** By service; several may name one port. */
+    /**
+     * The ports of local host-network backends, by Service. Several Services can use the same port.
+     */
     private final SortedMap<String, Map<Entry, Backend>> hostPorts = new TreeMap<>();
 
     private Services services;
     private EndpointLocality around;
 
-    /** All frontends, as they were and as they are, of the services in which any differs. */
+    /**
+     * The old and new frontends of every Service in which at least one frontend changed.
+     */
     public record Change(List<Frontend> before, List<Frontend> after) {
         public boolean isEmpty() {
             return before.isEmpty() && after.isEmpty();
@@ -59,7 +66,9 @@ public final class FrontendTable {
                 .forEach(node -> claim(node, LocalPods.NONE, around.view().pods(node)));
     }
 
-    /** Null for a service that is not. */
+    /**
+     * Returns a planner for the Service {@code namespace/name}, or null if there is no such Service.
+     */
     public @Nullable ServicePlanner planner(String service) {
         var believed = services.get(service);
         return believed == null
@@ -70,7 +79,9 @@ public final class FrontendTable {
                         around);
     }
 
-    /** Those of which some node says that a pod is at an address. */
+    /**
+     * Returns the Services for which a node reports a pod at the given address.
+     */
     public SortedSet<String> claimedAt(IpAddress address) {
         var node = around.view().podsIn(address.asCidr());
         var names = new TreeSet<String>();
@@ -86,14 +97,18 @@ public final class FrontendTable {
         return around;
     }
 
-    /** Gives all frontends, one after the other. Needed once before {@link #next}. */
+    /**
+     * Passes every frontend to the consumer. Must be called once before {@link #next}.
+     */
     public void forEach(Consumer<Frontend> taker) {
         hostPorts.clear();
         services.names().forEach(service -> plan(service).forEach(taker));
         hosts().forEach(taker);
     }
 
-    /** Goes on to what is so now; null when any frontend may be another, so that all are needed. */
+    /**
+     * Switches to the new inputs and returns the changed frontends. Returns null if any frontend may have changed; the caller must then read them all with {@link #forEach}.
+     */
     public @Nullable Change next(Services now, EndpointLocality there) {
         var rewritten = there.view().rewrittenSince(around.view());
         var touched = touched(now, there, rewritten);

@@ -25,22 +25,28 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node says of its pods (S3). That one is gone or cannot be ready it says at once. That one
- * is ready, when no kubelet tells it so, it says only where the API evidently does not hear of it;
- * and it says so until the API has a newer version that agrees, so that there is no gap between the
- * two. Owned by one thread; times are milliseconds of a clock that never jumps.
+ * Computes the record in which a node reports its own pods, so that Services keep working when the Kubernetes API is out of date. A pod that is gone or not ready is reported immediately. Without readiness information from the kubelet, a pod is reported as ready only if the API has evidently missed it. That report remains until a newer version of the Service agrees, so the endpoint is never missing in between.
+ * <p>Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 public final class LocalPodReporter {
-    /** In which an API that hears of a new pod lists it, ready or not. */
+    /**
+     * The time within which a reachable API server is expected to list a new pod, whether or not the pod is ready.
+     */
     static final long PATIENCE_MILLIS = 10_000;
 
-    /** Half of the time after which Kubernetes takes all pods of a silent node for not ready. */
+    /**
+     * The time without contact to the cloud after which the node reports itself as disconnected. It is half the time after which Kubernetes marks all pods of an unresponsive node as not ready.
+     */
     static final long UNHEARD_MILLIS = 20_000;
 
-    /** In which a kubelet that is back has told the API of its pods. */
+    /**
+     * The time that a reconnected kubelet gets to report its pods to the API server.
+     */
     static final long GRACE_MILLIS = 60_000;
 
-    /** What fits a record, with its head. */
+    /**
+     * The maximum size of all entries in bytes, which leaves room for the record's header.
+     */
     private static final int BYTES_MAX = 15_000;
 
     private static final int ENTRY_BYTES = 56;
@@ -55,11 +61,14 @@ public final class LocalPodReporter {
     private long contactSince;
     private long due = Long.MAX_VALUE;
 
-    /** What the services of a pod are found by. */
+    /**
+     * The identity and labels of a pod, which determine the Services that it belongs to.
+     */
     private record Life(String id, Map<String, String> labels) {}
 
     /**
-     * @param said by a former process of this node
+     * Creates a reporter that continues from the last published report.
+     * @param reported the report that the previous process on this node published
      */
     public LocalPodReporter(Subject self, LocalPods said, long now) {
         this.self = self;
@@ -67,17 +76,19 @@ public final class LocalPodReporter {
         this.contactSince = now;
     }
 
-    /** When it may say something else by itself; {@link Long#MAX_VALUE} for never. */
+    /**
+     * Returns the next time at which the report can change without new input, or {@link Long#MAX_VALUE} if there is none.
+     */
     public long due() {
         return due;
     }
 
     /**
-     * What is to be said now.
-     *
-     * @param alone whether no packet passes to the cloud
-     * @param pods the node's pod CIDRs; of other addresses it says nothing
-     * @param seconds of the wall clock, for people
+     * Returns the report that the node should publish now.
+     * @param isolated whether the cloud is currently unreachable
+     * @param pods the node's pod CIDRs; addresses outside them are not reported
+     * @param millis the monotonic time in milliseconds
+     * @param seconds the wall-clock time in seconds, used only for display
      */
     public LocalPods next(
             Services now,
@@ -102,7 +113,9 @@ public final class LocalPodReporter {
         return said;
     }
 
-    /** Adds all that may be; a round takes out those that are not. */
+    /**
+     * Adds every Service that may involve this node. The next round removes those that do not.
+     */
     private void findConcerned(Services now, List<RunningPod> running) {
         var changed = now.changedSince(services);
         var namespaces = running.stream().map(RunningPod::namespace).collect(Collectors.toSet());
@@ -133,7 +146,9 @@ public final class LocalPodReporter {
         return service.substring(0, Math.max(0, service.indexOf('/')));
     }
 
-    /** Where not all fit, what claims nothing is left out first, and then what the API says too. */
+    /**
+     * Returns the entries that fit into one record. Entries that do not correct the API are dropped first, then entries that the API already confirms.
+     */
     private static SortedSet<Entry> fitting(SortedSet<Entry> all, Set<Entry> echoes) {
         var fitting = new TreeSet<Entry>();
         int bytes = 0;
@@ -151,7 +166,9 @@ public final class LocalPodReporter {
         return fitting;
     }
 
-    /** One look at all services that concern the node. */
+    /**
+     * One evaluation of all Services that involve this node.
+     */
     private final class Round {
         private final SortedSet<Entry> entries = new TreeSet<>(Entry.BY_POD);
         private final Set<Entry> echoes = new TreeSet<>(Entry.BY_POD);
@@ -177,7 +194,9 @@ public final class LocalPodReporter {
             said.entries().forEach(entry -> formers.put(entry, entry));
         }
 
-        /** False when it does not concern the node. */
+        /**
+         * Adds the entries for a Service, and returns false if the Service does not involve this node.
+         */
         boolean tell(Services.@Nullable Believed service) {
             if (service == null) {
                 return false;

@@ -3,21 +3,28 @@
 package io.selvedge.plan.service;
 
 /**
- * How the way to a peer is taken to be: steadier than what probes say.
- *
- * @param distance as in {@link io.selvedge.model.PeerLatencies}
- * @param since when either became so, in milliseconds of a clock that never jumps
+ * The state of the link to a peer after flap damping, as used for Service endpoint selection.
+ * @param distance the latency class, as defined in {@link io.selvedge.model.PeerLatencies}
+ * @param since the time of the last change of state or distance, in milliseconds on a monotonic clock
  */
 public record PeerLink(State state, int distance, long since) {
-    /** Of a peer of which nothing is known against it. */
+    /**
+     * The default link for a peer with no known problems.
+     */
     public static final PeerLink SOUND = new PeerLink(State.SOUND, 0, 0);
 
-    /** From the best to the worst. */
+    /**
+     * The damped link states, from best to worst.
+     */
     public enum State {
         SOUND,
-        /** It loses packets, or has only just come back. */
+        /**
+         * The link loses packets or has only just recovered.
+         */
         SHAKY,
-        /** Nothing has passed for a moment: it may be that a path is being changed. */
+        /**
+         * The peer has only just stopped responding, possibly because a path change is in progress.
+         */
         FALLEN,
         DEAD
     }

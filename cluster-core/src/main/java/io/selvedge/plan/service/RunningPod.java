@@ -8,9 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A pod as its machine knows it, whatever the API thinks.
- *
- * @param labels none where the source does not have them
+ * A pod as observed on its host, independently of the Kubernetes API.
+ * @param labels the pod's labels; empty if the source does not provide them
  */
 public record RunningPod(
         String namespace,
@@ -23,19 +22,25 @@ public record RunningPod(
         labels = Map.copyOf(labels);
     }
 
-    /** Only a kubelet knows that a pod is ready; a runtime knows when it cannot be. */
+    /**
+     * The readiness of a pod as known on its host. Only the kubelet can confirm that a pod is ready; a container runtime can only show that it is not.
+     */
     public enum Readiness {
         READY,
         UNREADY,
         UNKNOWN
     }
 
-    /** As {@code namespace/name}. */
+    /**
+     * Returns the pod's identifier as {@code namespace/name}.
+     */
     public String id() {
         return namespace + "/" + name;
     }
 
-    /** By its labels, or since the API has a pod of that name, on whichever node. */
+    /**
+     * Returns whether the pod belongs to the Service, either because its labels match the selector or because the API lists a pod with the same name on any node.
+     */
     boolean belongsTo(ServiceSpec service) {
         var selector = service.options().selector();
         return namespace.equals(service.namespace())

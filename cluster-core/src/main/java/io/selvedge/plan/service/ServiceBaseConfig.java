@@ -15,13 +15,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the service rules of a node rest on, whatever the services are.
- *
+ * The node configuration that the Service load-balancing rules need, independent of individual Services.
  * @param ranges the service CIDRs
  * @param pods the node's own pod CIDRs
- * @param tunnels the devices of tunnels
- * @param bridge the one of own pods
- * @param ownPorts on which the node itself listens, so that no NodePort may take them
+ * @param tunnels the names of the tunnel devices
+ * @param bridge the CNI bridge of the local pods
+ * @param reservedPorts the ports on which the node itself listens, which no NodePort may use
  */
 public record ServiceBaseConfig(
         SortedSet<Cidr> ranges,
@@ -29,12 +28,16 @@ public record ServiceBaseConfig(
         SortedSet<String> tunnels,
         String bridge,
         SortedSet<Integer> ownPorts) {
-    /** Of a node whose pods are another CNI's. */
+    /**
+     * The empty configuration for a node whose pods use another CNI plugin.
+     */
     static final ServiceBaseConfig FOREIGN =
             new ServiceBaseConfig(
                     new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), "", new TreeSet<>());
 
-    /** Of IKE and of names; and as they are shipped, of {@code global}, LANs and enrolment. */
+    /**
+     * The ports that are always reserved: those for IKE, NAT traversal and DNS, and the default ports for the {@code global} zone, LAN discovery and enrollment.
+     */
     private static final List<Integer> ALWAYS_OWN =
             List.of(500, 3478, 4500, 4501, 4502, 53, 1053, 7947, 7949);
 
@@ -45,7 +48,9 @@ public record ServiceBaseConfig(
         ownPorts = Collections.unmodifiableSortedSet(new TreeSet<>(ownPorts));
     }
 
-    /** Null where the node has no pods that Selvedge attaches: another's proxy serves there. */
+    /**
+     * Extracts the configuration from a plan. Returns null if Selvedge is not the node's CNI plugin, in which case another proxy handles Services.
+     */
     public static @Nullable ServiceBaseConfig of(Plan plan) {
         if (plan.cni().isEmpty()) {
             return null;
@@ -57,7 +62,7 @@ public record ServiceBaseConfig(
         if (IkeWorker.areIn(plan)) {
             IkeWorker.ALL.forEach(worker -> ports.add(worker.port()));
         }
-        // Both sort behind the pairs, of which a connector has very many.
+        // Both keys sort after the pair keys, so this skips the many pairs on a connector.
         for (var planned : plan.filter().tailMap("s").values()) {
             switch (planned.resource()) {
                 case FilterResource.Services(var range) -> ranges.add(range);
@@ -77,7 +82,9 @@ public record ServiceBaseConfig(
                 ranges, conflist.podCidrs(), tunnels, conflist.bridge(), ports);
     }
 
-    /** The node's own address among its pods, one of each family that they have. */
+    /**
+     * Returns the node's gateway addresses in its pod CIDRs, one per IP family.
+     */
     public List<IpAddress> gateways() {
         return Stream.of(false, true)
                 .flatMap(v6 -> pods.stream().filter(cidr -> cidr.isV6() == v6).limit(1))

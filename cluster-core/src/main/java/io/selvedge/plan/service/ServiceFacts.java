@@ -10,23 +10,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that the names of one node are made of at one moment. Immutable.
- *
- * @param plan that the machine holds
+ * An immutable snapshot of all inputs from which a node answers DNS queries for Services.
+ * @param plan the plan that is applied to the host
  */
 public record ServiceFacts(Services services, View view, Plan plan, Map<Subject, PeerLink> links) {
     public ServiceFacts {
         links = Map.copyOf(links);
     }
 
-    /** Takes time that grows with the fabric; null for a node that has no grant. */
+    /**
+     * Builds the frontend table for this snapshot, or returns null if the node has no grant. The cost grows with the size of the fabric.
+     */
     public @Nullable FrontendTable standing() {
         var around = EndpointLocality.ofNames(view, plan, links);
         return around == null ? null : new FrontendTable(services, around);
     }
 
-    /** Whether they are those of before; it may say no where they only look alike. */
-    @SuppressWarnings("ReferenceEquality") // each is kept until another one differs
+    /**
+     * Returns whether both snapshots have the same inputs. The check mostly compares references, so it can return false for equal snapshots.
+     */
+    @SuppressWarnings("ReferenceEquality") // each input is replaced only when it changes
     public boolean areSame(ServiceFacts other) {
         return services == other.services
                 && view == other.view

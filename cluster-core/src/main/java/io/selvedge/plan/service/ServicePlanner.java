@@ -17,14 +17,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** From one service to its frontends on one node. */
+/**
+ * Computes the frontends and DNS endpoints of one Service on one node.
+ */
 public final class ServicePlanner {
     private final ServiceSpec spec;
     private final List<Candidate> candidates;
     private final EndpointLocality around;
 
     /**
-     * @param claims what nodes say of its pods
+     * Creates a planner for one Service.
+     * @param claims the reports about the Service's pods, by reporting node
      */
     ServicePlanner(
             ServiceSpec spec, Map<Subject, List<LocalPods.Entry>> claims, EndpointLocality around) {
@@ -33,7 +36,9 @@ public final class ServicePlanner {
         this.around = around;
     }
 
-    /** A way into the service, and who is chosen for it. */
+    /**
+     * A frontend of the Service with the endpoints selected for it.
+     */
     public record Chosen(Entry entry, ServiceSpec.Port port, EndpointSelector choice) {}
 
     public ServiceSpec spec() {
@@ -41,9 +46,8 @@ public final class ServicePlanner {
     }
 
     /**
-     * All endpoints, in the order in which a name lists them.
-     *
-     * @param nearest whether the near ones come first also where the service does not ask for it
+     * Returns all endpoints in the order in which DNS answers list them.
+     * @param nearest whether to list nearby endpoints first even if the Service does not request it
      */
     public List<DnsEndpoint> listed(boolean nearest) {
         return candidates.stream()
@@ -52,7 +56,9 @@ public final class ServicePlanner {
                 .toList();
     }
 
-    /** None for a headless service, and none of a family that the node's pods lack. */
+    /**
+     * Returns the endpoint selection for each frontend. A headless Service has no frontends, and IP families that the node's pods do not use are skipped.
+     */
     public List<Chosen> choices() {
         var all = new ArrayList<Chosen>();
         for (var address : spec.clusterIps()) {
@@ -87,12 +93,16 @@ public final class ServicePlanner {
         return all;
     }
 
-    /** Whether its NodePort is not served, because the node itself needs that port. */
+    /**
+     * Returns whether the port's NodePort is not served because the node itself listens on that port number.
+     */
     public boolean isWithheld(ServiceSpec.Port port) {
         return port.nodePort() != 0 && around.ground().ownPorts().contains(port.nodePort());
     }
 
-    /** Whether it has endpoints, and none of them has this port. */
+    /**
+     * Returns whether the Service has endpoints but none of them provides this port.
+     */
     public boolean isUnmatched(ServiceSpec.Port port) {
         return !candidates.isEmpty()
                 && candidates.stream().allMatch(each -> each.pod().target(port) == 0);
@@ -136,7 +146,7 @@ public final class ServicePlanner {
     }
 
     /**
-     * Where peers' connections to this node's gateway go on: to what listens in its host's network.
+     * Returns the forwarding rules that send connections from peers, addressed to this node's gateway, to backends in the host network.
      */
     Map<Entry, Backend> hostPorts() {
         var ports = new HashMap<Entry, Backend>();

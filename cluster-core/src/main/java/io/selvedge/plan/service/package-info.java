@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * From services, and from what a node knows of its peers, to where each connection goes. {@link
- * io.selvedge.plan.service.EndpointSelector} decides for one port, and {@link
- * io.selvedge.plan.service.FrontendTable} finds what a change touches.
+ * Decides which backends receive the connections to each Kubernetes Service, based on the Services and on the health and latency of the node's peers. {@link io.selvedge.plan.service.EndpointSelector} selects the endpoints for one port, and {@link io.selvedge.plan.service.FrontendTable} finds the frontends that a change affects.
  */
 @NullMarked
 package io.selvedge.plan.service;

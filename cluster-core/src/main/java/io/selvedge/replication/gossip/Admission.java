@@ -8,7 +8,9 @@ import java.time.Instant;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Says which records of others are taken in. What is cheap to see is looked at first. */
+/**
+ * Decides whether to accept a record received from another node. Cheap checks run before signature verification.
+ */
 final class Admission {
     private final RecordSet records;
     private final Predicate<SignedRecord> verifier;
@@ -27,11 +29,10 @@ final class Admission {
     }
 
     /**
-     * Why a record is not taken in, or null when it is, which counts against its writer's quota.
-     *
-     * @param own whether it was written with a key of this node, which has no quota
-     * @param from who sent it; null when that is not proven, and so nobody can be blamed
-     * @param isDead asked once the signature holds, for it may read what the record says
+     * Returns the reason for rejecting a record, or null if it is accepted. An accepted record is charged to its writer's quota.
+     * @param own whether the record was signed with one of this node's keys, which are exempt from quotas
+     * @param from the sender; null if the sender is not authenticated and so cannot be penalized
+     * @param isGarbage called only after the signature is verified, because it may decode the payload
      */
     @Nullable Refusal refuses(
             SignedRecord record,

@@ -24,22 +24,28 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The conversation of two nodes that finds what either lacks: summaries, then buckets where there
- * is much to compare, digests of scopes, listings of slots, and then records. Each message means
- * something alone, and each answer is found from the message and from what is held now; so any may
- * be lost, and the next tick starts over.
+ * Compares records with a neighbour to find those that either node lacks. The exchange narrows down from summaries to buckets (for large sets), scope digests and slot listings, and finally transfers records.
+ * <p>Each reply depends only on the received message and the current records. Any message may therefore be lost; the next tick restarts the exchange.
  */
 final class AntiEntropy {
-    /** A scope of more records is compared by buckets first. */
+    /**
+     * A scope with more records than this is compared by buckets before its slots are listed.
+     */
     private static final int LISTED_MAX = 64;
 
-    /** Of more new scopes at once, a neighbour may hold most: it has only told them in pieces. */
+    /**
+     * The maximum number of newly announced scopes whose records are pushed without comparing. A larger number suggests that the neighbour announced them in pieces and already has most of the records.
+     */
     private static final int OFFERED_MAX = 16;
 
-    /** What a signature costs, in things looked at. */
+    /**
+     * The CPU cost of signing a datagram, in units of one index entry examined.
+     */
     private static final int SIGNATURE = 100;
 
-    /** The exchanges that a node which does not keep all takes part in on its own account. */
+    /**
+     * The maximum number of exchanges per tick on a node that does not replicate all scopes.
+     */
     private static final int EXCHANGES_MAX = 3;
 
     private final RecordSet records;
@@ -61,7 +67,9 @@ final class AntiEntropy {
         this.refused = refused;
     }
 
-    /** Whether, since the last thing said here, somebody agreed and nobody is known to differ. */
+    /**
+     * Returns whether a neighbour has confirmed matching digests since this node last published, and no neighbour is known to differ.
+     */
     boolean agrees() {
         return confirmed && !neighbourhood.differs();
     }
@@ -70,7 +78,9 @@ final class AntiEntropy {
         confirmed = false;
     }
 
-    /** Of this node's own accord, which takes nothing of what the neighbour may cost. */
+    /**
+     * Starts an exchange by sending a summary. The work is not charged to the neighbour, because this node initiates it.
+     */
     void ask(Neighbour to, GossipEffects turn) {
         summarise(to, digest(to, _ -> {}), turn);
     }
@@ -86,7 +96,9 @@ final class AntiEntropy {
         }
     }
 
-    /** Tells what this node keeps of a range of scope hashes. */
+    /**
+     * Announces the scopes that this node replicates within a range of scope hashes.
+     */
     void announce(Neighbour to, @Nullable Long after, @Nullable Long upTo, GossipEffects turn) {
         var messages =
                 kept.all()
@@ -130,9 +142,9 @@ final class AntiEntropy {
         var keptBefore = from.announced();
         from.costs(from.announced().size());
         if (interests.all() && !neighbourhood.clearance(from).all()) {
-            turn.refuse(from.id(), Refusal.NOT_GRANTED, "all scopes");
+            turn.refuse(from.id(), Refusal.NOT_GRANTED, "subscription to all scopes");
         } else if (!from.announce(interests)) {
-            turn.refuse(from.id(), Refusal.FULL, "it announces too many scopes");
+            turn.refuse(from.id(), Refusal.FULL, "the sender announced too many scopes");
         } else if (!from.known().equals(before)
                 && from.known().equals(interests.whole())
                 && mayExchange(turn)) {
@@ -144,8 +156,7 @@ final class AntiEntropy {
     }
 
     /**
-     * Who joins a Community learns of it, and then of its members: to compare first would take
-     * ticks for each step.
+     * Pushes the records of newly announced scopes without comparing first. A node that joins a Community subscribes in steps, first to the Community and then to its members, and comparing would add several ticks to each step.
      */
     private void offerNew(Neighbour to, ScopeHashes before, GossipEffects turn) {
         var added =
@@ -161,7 +172,8 @@ final class AntiEntropy {
                 offerAll(to, index, turn);
             }
         }
-        neighbourhood.push(turn); // Before the summary, which would have it ask for the same.
+        neighbourhood.push(turn); // Push first, or the summary would make the neighbour request the
+                                  // same records.
     }
 
     void receive(Neighbour from, GossipMessage.Buckets buckets, GossipEffects turn) {
@@ -193,8 +205,7 @@ final class AntiEntropy {
     }
 
     /**
-     * One of them, and more while that can be afforded; from a random place on, for some may differ
-     * for good.
+     * Compares at least one item, and more while the neighbour's budget allows. Starts at a random position, because some items may differ permanently.
      */
     private static <T> void some(
             List<T> all, SyncPhase step, Neighbour with, GossipEffects turn, Consumer<T> compare) {
@@ -241,7 +252,9 @@ final class AntiEntropy {
         }
     }
 
-    /** False once there is no more room: a later exchange finds the rest. */
+    /**
+     * Queues all records of a scope for a neighbour. Returns false if the queue or the response budget runs out; a later exchange finds the remaining records.
+     */
     private boolean offerAll(Neighbour to, ScopeIndex index, GossipEffects turn) {
         to.costs(index.size());
         return index.entries(null, null).stream()
@@ -288,7 +301,9 @@ final class AntiEntropy {
         }
     }
 
-    /** Whether a scope that a neighbour names is kept here, and is one that it may know of. */
+    /**
+     * Returns whether this node replicates the scope and the neighbour is authorized to read it. Otherwise records a rejection.
+     */
     private boolean mayCompare(Neighbour with, Scope scope, GossipEffects turn) {
         boolean granted = neighbourhood.clearance(with).covers(scope);
         if (!granted || !kept.covers(scope)) {
@@ -338,7 +353,9 @@ final class AntiEntropy {
                 message -> say(to, message, turn));
     }
 
-    /** From a random place on, so that a small allowance does not always reach the same. */
+    /**
+     * Sends bucket digests starting with a random datagram, so that a small budget does not always cover the same buckets.
+     */
     private void sendBuckets(
             Neighbour to, @Nullable Scope scope, int bits, long[] digests, GossipEffects turn) {
         var slices = Datagrams.buckets(scope, bits, digests);
@@ -373,7 +390,9 @@ final class AntiEntropy {
         return index.buckets(bits, range);
     }
 
-    /** The hashes that the buckets of a message are of. */
+    /**
+     * Returns the range of hashes that the buckets in a message cover.
+     */
     private static Buckets.Range asked(GossipMessage.Buckets buckets) {
         int count = buckets.digests().size() / GossipMessage.SHORT_SIZE;
         return Buckets.range(buckets.bits(), buckets.first(), buckets.first() + count);
@@ -393,7 +412,9 @@ final class AntiEntropy {
                 .toArray();
     }
 
-    /** Over what is held of all scopes that both keep. */
+    /**
+     * Returns the digest of the stored records in all scopes that both nodes replicate.
+     */
     private Bytes digest(Neighbour with) {
         return digest(with, with::costs);
     }
@@ -410,7 +431,9 @@ final class AntiEntropy {
                 });
     }
 
-    /** What is held of the scopes in a range that both keep, in the order of scope hashes. */
+    /**
+     * Returns the indexes of the scopes in a range that both nodes replicate, ordered by scope hash.
+     */
     private List<ScopeIndex> common(Neighbour with, Buckets.Range range) {
         return common(with, range, with::costs);
     }
@@ -442,12 +465,16 @@ final class AntiEntropy {
         neighbourhood.compared(with, equal);
     }
 
-    /** When two sum up to each other at once, one goes on and the other waits for it. */
+    /**
+     * Breaks the tie when both nodes send a summary in the same tick. Returns true if this node should wait for the neighbour to continue the exchange.
+     */
     private boolean isTheirTurn(Neighbour with, GossipMessage.Summary summary, GossipEffects turn) {
         return with.isOpen(turn.tick) && digest(with).compareTo(summary.digest()) > 0;
     }
 
-    /** An edge need not be told the same by all its neighbours at once; others wait for a tick. */
+    /**
+     * Limits the exchanges per tick, so that an edge does not receive the same records from all its neighbours at once.
+     */
     private boolean mayExchange(GossipEffects turn) {
         if (exchangesIn != turn.tick) {
             exchangesIn = turn.tick;

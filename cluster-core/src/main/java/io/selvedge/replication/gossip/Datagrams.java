@@ -20,13 +20,14 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages cut to datagrams. Each aims to stay below {@value #SIZE} bytes, which no link between
- * two nodes has to fragment; one thing that is larger travels alone.
+ * Splits gossip content into messages that each fit in a datagram of {@value #TARGET_SIZE} bytes, to avoid IP fragmentation. A single larger item is sent in a datagram of its own.
  */
 public final class Datagrams {
     static final int SIZE = 1_200;
 
-    /** What a message spends on its own framing, without its bounds. */
+    /**
+     * The framing overhead of a message in bytes, excluding its range bounds.
+     */
     private static final int FRAME = 16;
 
     private static final int SHORT = GossipMessage.SHORT_SIZE + 2;
@@ -36,7 +37,9 @@ public final class Datagrams {
 
     private Datagrams() {}
 
-    /** What is kept of a range of scope hashes: the ranges leave no gap. */
+    /**
+     * Builds the messages that announce the replicated scopes in a range of scope hashes. Together they cover the whole range.
+     */
     public static List<GossipMessage> interests(
             ScopeHashes kept, @Nullable Long after, @Nullable Long upTo) {
         var hashes = Arrays.stream(kept.range(after, upTo)).boxed().toList();
@@ -58,7 +61,9 @@ public final class Datagrams {
         return messages;
     }
 
-    /** The scopes and digests of a range: the ranges leave no gap. */
+    /**
+     * Builds the messages that list the scope digests in a range. Together they cover the whole range.
+     */
     static List<GossipMessage> digests(Buckets.Range range, List<ScopeIndex> indexes) {
         var groups = groups(indexes, each -> length(each.scope()) + HASH + 4, 2 * SHORT);
         var messages = new ArrayList<GossipMessage>();
@@ -77,7 +82,9 @@ public final class Datagrams {
         return messages;
     }
 
-    /** All buckets, in consecutive runs. */
+    /**
+     * Builds the messages that contain all bucket digests, each with a run of consecutive buckets.
+     */
     static List<GossipMessage> buckets(@Nullable Scope scope, int bits, long[] digests) {
         var numbers = Arrays.stream(digests).boxed().toList();
         int fixed = (scope == null ? 0 : length(scope)) + 10;
@@ -91,7 +98,9 @@ public final class Datagrams {
         return messages;
     }
 
-    /** A range of slots of a scope: the ranges leave no gap. */
+    /**
+     * Builds the messages that list a range of slots in a scope. Together they cover the whole range.
+     */
     static List<GossipMessage> listing(
             Scope scope, @Nullable Bytes after, @Nullable Bytes upTo, List<SlotRecords> entries) {
         var groups =
@@ -116,7 +125,9 @@ public final class Datagrams {
         return messages;
     }
 
-    /** The room that a push has for records, and what one record takes of it. */
+    /**
+     * Returns the number of bytes available for records in one push message.
+     */
     static int roomForRecords() {
         return SIZE - SignedDatagram.OVERHEAD - FRAME;
     }
@@ -143,7 +154,9 @@ public final class Datagrams {
         return scope.toString().getBytes(java.nio.charset.StandardCharsets.UTF_8).length + 3;
     }
 
-    /** Consecutive groups that each fit; at least one group, which may be empty. */
+    /**
+     * Splits items into consecutive groups that each fit in a datagram. Always returns at least one group, which may be empty.
+     */
     private static <T> List<List<T>> groups(List<T> items, ToIntFunction<T> size, int fixed) {
         int room = SIZE - SignedDatagram.OVERHEAD - FRAME - fixed;
         var groups = new ArrayList<List<T>>();

@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Who lacks what of one slot, as a listing tells it. */
+/**
+ * The result of comparing a local slot with a neighbour's listing: whether each side lacks a record that the other side has.
+ */
 record Difference(boolean theyLack, boolean weLack) {
     static Difference between(SlotRecords ours, @Nullable List<Held> theirs) {
         if (theirs == null) {

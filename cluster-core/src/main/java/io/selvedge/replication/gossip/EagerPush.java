@@ -14,7 +14,9 @@ import java.time.Instant;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
-/** Sends new records on at once: to a few neighbours, each of whom does the same. */
+/**
+ * Forwards each new record immediately to a few neighbours, which forward it in turn.
+ */
 final class EagerPush {
     private final TokenBucket services = new TokenBucket(FloodLimits.SERVICE_PUSH, Instant.EPOCH);
     private final RecordSet records;
@@ -34,9 +36,8 @@ final class EagerPush {
     }
 
     /**
-     * Puts a record that is held now in line for those it is to go to.
-     *
-     * @param from who sent it; null when it was made here
+     * Queues a newly stored record for the neighbours that should receive it.
+     * @param from the sender; null if the record was published locally
      */
     void news(SignedRecord record, @Nullable Neighbour from, GossipEffects turn) {
         var index = records.index(record.scope());
@@ -70,8 +71,7 @@ final class EagerPush {
     }
 
     /**
-     * Of thousands of services each neighbour would get each several times, on links that may be
-     * metered: summaries find who lacks any.
+     * Returns whether a service record from a cloud node exceeds the forwarding rate limit. Forwarding thousands of services would deliver each several times over possibly metered links, so anti-entropy distributes the excess instead.
      */
     private boolean isBulk(ScopeIndex index, Neighbour from, GossipEffects turn) {
         if (kept.all() || !index.scope().isShelf() || !from.nearness().hub()) {

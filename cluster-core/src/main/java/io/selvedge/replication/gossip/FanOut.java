@@ -13,26 +13,26 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * To whom a new record goes at once. The others find it by summaries; each who learns it spreads it
- * again by the same rule, so a few targets a node reach all who keep its scope.
- *
- * <p>Its writer and hubs tell all who keep it while those are few: a backbone peer or a site mate
- * may share this one scope and nothing else with any of the others, and then nobody passes it on.
+ * Selects the neighbours to which a new record is pushed immediately. Every recipient forwards the record by the same rule, so a few targets per node reach all replicas. Anti-entropy covers the rest.
+ * <p>The record's writer and cloud nodes push to all subscribers, if there are not too many. A backbone peer or a node in the same site may share only this scope with the other subscribers, in which case no other node would forward the record.
  */
 record FanOut(int targets, int perSite, boolean hub, String site) {
-    /** As many keepers of a scope are few: all of a Community of 100, their sites and backbone. */
+    /**
+     * The maximum number of subscribers that all receive a direct push. It covers a Community of 100 nodes, including their sites and backbone peers.
+     */
     static final int FEW = 256;
 
-    /** As the settings have it; twice as wide for what must not wait. */
+    /**
+     * Creates the fan-out from the gossip settings, doubled for urgent records.
+     */
     static FanOut of(GossipSettings settings, boolean urgent, boolean hub, String site) {
         int times = urgent ? 2 : 1;
         return new FanOut(settings.fanOut() * times, settings.pushPerSite() * times, hub, site);
     }
 
     /**
-     * Chooses among the neighbours that keep the record's scope and did not send it.
-     *
-     * @param from who sent it; null when it was made here
+     * Selects push targets among the neighbours that replicate the record's scope and did not send it.
+     * @param from the sender; null if the record was published locally
      */
     Collection<Neighbour> choose(
             Collection<Neighbour> covering, @Nullable Neighbour from, RandomGenerator random) {
@@ -61,7 +61,9 @@ record FanOut(int targets, int perSite, boolean hub, String site) {
         return chosen;
     }
 
-    /** One of the own site and a hub, then one of each other site, then whoever is left. */
+    /**
+     * Selects one node in the local site and one cloud node, then one node in each other site, and then any nodes until the target count is reached.
+     */
     private Collection<Neighbour> someOfAll(List<Neighbour> candidates, boolean hubsKnow) {
         var chosen = new LinkedHashSet<Neighbour>();
         candidates.stream()

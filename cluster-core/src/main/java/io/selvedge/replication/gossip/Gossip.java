@@ -28,18 +28,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gossip as a state machine: inputs, the time (of a clock that never jumps) and random numbers go
- * in, effects come out, and what a node holds is kept meanwhile. New records go at once to a few
- * neighbours that keep their scope, and on from there; summaries find what was lost, digests and
- * listings name it, pushes and pulls move it. Knows no membership: a neighbour is whoever can be
- * reached.
- *
- * <p>Owned by one thread. Effects are to be done in their order: what is {@link Stored} rests on
- * disk before it is sent. Nobody needs to retry: a {@link Send} that is lost is made up for by a
- * later tick.
+ * The gossip protocol that replicates records, as a state machine. It takes inputs, monotonic time and random numbers, maintains the node's records, and returns effects.
+ * <p>New records are pushed immediately to a few neighbours that replicate their scope. Periodic summaries detect missing records, digests and listings identify them, and pushes and pulls transfer them. There is no membership protocol: every reachable node is a neighbour.
+ * <p>Not thread-safe. The caller must execute effects in order, so that {@link Stored} records are on disk before they are sent. A failed {@link Send} needs no retry, because a later tick repairs the loss.
  */
 public final class Gossip {
-    /** The neighbours that a node which keeps all asks a tick, and any other. */
+    /**
+     * Limits the neighbours polled per tick by a node that replicates all scopes. The next constant applies to all other nodes.
+     */
     private static final int ASKED_BY_HUB = 8;
 
     private static final int ASKED = 2;
@@ -57,60 +53,67 @@ public final class Gossip {
     private Predicate<SignedRecord> isDead = _ -> false;
     private long ticks;
 
-    /** What happens to a node. */
+    /**
+     * An event for the gossip state machine.
+     */
     public sealed interface Input {}
 
-    /** That {@link GossipSettings#tick} went by. */
+    /**
+     * Signals that one {@link GossipSettings#tick} interval has elapsed.
+     */
     public record Tick() implements Input {}
 
-    /** A message that is proven to come from the node. */
+    /**
+     * Delivers an authenticated gossip message from another node.
+     */
     public record Received(Subject from, GossipMessage message) implements Input {}
 
     /**
-     * Records that somebody told on a LAN. They prove themselves; who told them is not proven, so
-     * nothing follows from it but what they say.
+     * Delivers records from a LAN announcement. The records are signed, but the sender is not authenticated, so only their content is used.
      */
     public record Overheard(Subject about, List<Bytes> records) implements Input {}
 
-    /** Records made here, or handed over by whom this node trusts: kept whatever their scope. */
+    /**
+     * Delivers records that were created locally or provided by a trusted source. They are stored regardless of their scope.
+     */
     public record Published(Collection<SignedRecord> records) implements Input {}
 
     /**
-     * All nodes that can be reached now.
-     *
+     * Sets the nodes that are currently reachable.
      * @param site the site of this node
-     * @param tier likewise
+     * @param rateClass the rate class of this node
      */
     public record Neighbours(String site, RateClass tier, SortedMap<Subject, Nearness> live)
             implements Input {}
 
-    /** Where a node is, and what. */
+    /**
+     * The site and rate class of a neighbour.
+     */
     public record Nearness(String site, RateClass tier) {
         public boolean hub() {
             return tier.isHub();
         }
     }
 
-    /** The scopes to keep from now on. */
+    /**
+     * Sets the scopes that this node subscribes to.
+     */
     public record Subscribed(Subscriptions subscriptions) implements Input {}
 
     /**
-     * What may be taken in of each writer from now on; null for one of whom nothing is known. Until
-     * told, all are strangers. To be told again whenever the function's answers change.
+     * Sets the function that returns each writer's quota, or null for an unknown writer. Initially all writers are unknown. Send this input again whenever the function's results change.
      */
     public record Quoted(Function<RecordKey, @Nullable Quota> quotas) implements Input {}
 
     /**
-     * Which scopes nodes may be told of from now on, whatever they say that they keep. To be told
-     * again whenever the function's answers change.
+     * Sets the function that returns the scopes that each node is authorized to read, regardless of the scopes that it announces. Send this input again whenever the function's results change.
      */
     public record Cleared(Function<Subject, ScopeAcl> clearances) implements Input {}
 
     /**
-     * Records that nobody is to keep any more.
-     *
-     * @param dead those that are held
-     * @param isDead asked about each that comes from now on
+     * Deletes garbage records and rejects them in the future.
+     * @param garbage the stored records to delete
+     * @param isGarbage applied to every record that arrives from now on
      */
     public record Buried(Collection<SignedRecord> dead, Predicate<SignedRecord> isDead)
             implements Input {
@@ -119,45 +122,58 @@ public final class Gossip {
         }
     }
 
-    /** What a node is to do. */
+    /**
+     * An action that the caller of the gossip state machine must perform.
+     */
     public sealed interface Effect {}
 
-    /** Newly held: to be persisted and planned with, before anything is sent. */
+    /**
+     * Newly stored records, which the caller must persist and use for planning before it sends anything.
+     */
     public record Stored(List<SignedRecord> records) implements Effect {}
 
-    /** No longer held, because their scope is no longer kept, or they are dead. */
+    /**
+     * Records that were removed because they are garbage or their scope is no longer replicated.
+     */
     public record Dropped(List<SignedRecord> records) implements Effect {}
 
-    /** Some records of these scopes rotted on disk; neighbours are asked for them again. */
+    /**
+     * Signals that records in these scopes were corrupt on disk. They will be fetched again from neighbours.
+     */
     public record Lost(Set<Scope> scopes) implements Effect {
         public Lost {
             scopes = Set.copyOf(scopes);
         }
     }
 
+/**
+     * A gossip message that the caller must send to a neighbour.
+     */
     public record Send(Subject to, GossipMessage message) implements Effect {}
 
-    /** What a neighbour said and was not taken in; to be counted. */
+    /**
+     * Signals that a message or record from a neighbour was rejected, so that the caller can count it.
+     */
     public record Refused(Subject from, Refusal reason, String detail) implements Effect {}
 
     /**
-     * Another has spoken as this node: an earlier life whose disk is lost, or a twin. The node's
-     * next version must lie above.
+     * Signals that a record signed with this node's key has a newer or conflicting version. It comes from an earlier incarnation whose disk was lost, or from another node with the same key. The node's next version must be higher.
      */
     public record SelfAhead(RecordKey writer, Version version) implements Effect {}
 
-    /** Port: how the bytes of a record are read. {@link SignedRecord#parse} is the one to use. */
+    /**
+     * Parses the bytes of a record. Production code uses {@link SignedRecord#parse}.
+     */
     @FunctionalInterface
     public interface Reader {
         SignedRecord read(Bytes record) throws MalformedRecord;
     }
 
     /**
-     * A node that has just started, without neighbours and keeping only its own scopes.
-     *
-     * @param own the keys that this node signs records with
-     * @param records what the node held when it stopped; owned by gossip from now on
-     * @param verifier whether a record's signature holds
+     * Creates the gossip state of a starting node, which has no neighbours and replicates only the scopes that it has written to.
+     * @param own the keys with which this node signs records
+     * @param records the records that the node had stored when it stopped; this object takes ownership
+     * @param verifier checks the signature of a record
      */
     public Gossip(
             Set<RecordKey> own,
@@ -167,7 +183,9 @@ public final class Gossip {
         this(own, records, SignedRecord::parse, verifier, settings);
     }
 
-    /** As the other, for who runs many nodes that share what they read. */
+    /**
+     * Creates the gossip state with a custom record parser, so that many nodes in one process can share parsed records.
+     */
     public Gossip(
             Set<RecordKey> own,
             RecordSet records,
@@ -186,26 +204,32 @@ public final class Gossip {
         own.forEach(key -> records.recordsOf(key).forEach(this::noteOwn));
     }
 
-    /** What is held now. A view: copy it for another thread. */
+    /**
+     * Returns the live set of stored records. Copy it before passing it to another thread.
+     */
     public RecordSet records() {
         return records;
     }
 
     /**
-     * Whether, as far as is known here, the neighbours hold what this node holds: none was found to
-     * differ since it was last compared with, and one has agreed since this node last published.
+     * Returns whether this node appears to be in sync with its neighbours: none differed in its latest comparison, and at least one has confirmed matching digests since this node last published.
      */
     public boolean agrees() {
         return antiEntropy.agrees();
     }
 
-    /** Whether a neighbour was heard of lately. */
+    /**
+     * Returns whether a message from the neighbour arrived within the given duration.
+     */
     public boolean isHeardWithin(Duration lately, Subject neighbour, Instant now) {
         var known = neighbourhood.get(neighbour);
         var at = known == null ? null : known.heardAt();
         return at != null && Duration.between(at, now).compareTo(lately) < 0;
     }
 
+/**
+     * Processes one input and returns the effects that the caller must execute in order.
+     */
     public List<Effect> on(Input input, Instant now, RandomGenerator random) {
         if (input instanceof Tick) {
             ticks++;
@@ -249,7 +273,7 @@ public final class Gossip {
     private void publish(Collection<SignedRecord> published, GossipEffects turn) {
         for (var record : published) {
             if (isDead.test(record)) {
-                continue; // an authority publishes anew all it ever said
+                continue; // an authority republishes all its records, including deleted ones
             }
             switch (keep(record, null, turn)) {
                 case ACCEPTED, EQUIVOCATION -> antiEntropy.learnt();
@@ -288,9 +312,9 @@ public final class Gossip {
         if (message instanceof GossipMessage.Push(var pushed)) {
             pushed.forEach(bytes -> take(bytes, from, neighbour, turn));
         } else if (neighbour == null) {
-            turn.refuse(from, Refusal.NOT_A_NEIGHBOUR, "it cannot be reached from here yet");
+            turn.refuse(from, Refusal.NOT_A_NEIGHBOUR, "the sender is not yet reachable from this node");
         } else if (!neighbour.mayAsk(turn.now)) {
-            turn.refuse(from, Refusal.RATE, "answering it costs too much");
+            turn.refuse(from, Refusal.RATE, "the sender exceeded its request budget");
         } else {
             converse(neighbour, message, turn);
         }
@@ -305,8 +329,8 @@ public final class Gossip {
             case GossipMessage.Digests digests -> antiEntropy.receive(with, digests, turn);
             case GossipMessage.Listing listing -> antiEntropy.receive(with, listing, turn);
             case GossipMessage.Pull pull -> antiEntropy.receive(with, pull, turn);
-            case GossipMessage.Detour _ -> {} // of paths, not of records
-            case GossipMessage.Push _ -> throw new AssertionError("taken before");
+            case GossipMessage.Detour _ -> {} // concerns path selection, not replication
+            case GossipMessage.Push _ -> throw new AssertionError("push messages are handled by the caller");
         }
     }
 
@@ -328,7 +352,9 @@ public final class Gossip {
         }
     }
 
-    /** It has the record, so it need not be sent what waits, unless that is half of a proof. */
+    /**
+     * Removes a record from the push queue of the neighbour that just sent it. Conflicting records stay queued, because the neighbour may have only one of the two.
+     */
     private void forget(SignedRecord record, @Nullable Neighbour from) {
         var entry = records.entry(record.scope(), record.slotHash());
         if (from != null && entry != null && !entry.isEquivocation()) {

@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** What one input leads to, in the order in which it is to be done. */
+/**
+ * Collects the effects of one gossip input and returns them in execution order.
+ */
 final class GossipEffects {
     final Instant now;
     final long tick;
@@ -29,6 +31,7 @@ final class GossipEffects {
     private final Map<Spread, Collection<Neighbour>> targets = new HashMap<>();
 
     /**
+     * Creates an empty collector for one input.
      * @param tick the number of ticks so far
      */
     GossipEffects(Instant now, long tick, RandomGenerator random) {
@@ -39,7 +42,9 @@ final class GossipEffects {
 
     private record Spread(Scope scope, boolean urgent) {}
 
-    /** One choice for all records of a scope that spread in this turn: they share datagrams. */
+    /**
+     * Selects push targets once per scope and input, so that records of the same scope can share datagrams.
+     */
     Collection<Neighbour> targets(
             Scope scope, boolean urgent, Supplier<Collection<Neighbour>> choice) {
         return targets.computeIfAbsent(new Spread(scope, urgent), _ -> choice.get());

@@ -8,17 +8,16 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * The bounds of gossip.
- *
- * @param tick the time between two ticks
- * @param budgetBytes what one neighbour is sent a tick, at most, up to one datagram more
- * @param totalBytes what all neighbours together are sent a tick, likewise
- * @param waitingMax the slots that wait to be pushed to one neighbour; more is left to digests
- * @param announcedMax the scopes that one neighbour may announce
- * @param heldBytesMax the records held in all; at this size slots not held yet are refused
- * @param fanOut the neighbours that a new record is pushed to by a node that does not keep all
- * @param pushPerSite the neighbours of each site that it is pushed to by one that does
- * @param refusedMax the refused records that are remembered
+ * The timing and resource limits of the gossip protocol.
+ * @param tick the interval between ticks
+ * @param budgetBytes the bytes sent to one neighbour per tick; may be exceeded by one datagram
+ * @param totalBytes the bytes sent to all neighbours per tick; may be exceeded by one datagram
+ * @param maxQueuedSlots the capacity of each neighbour's push queue; anti-entropy delivers any overflow
+ * @param maxAnnouncedScopes the number of scopes that one neighbour may announce
+ * @param maxStoredBytes the total size of stored records above which new slots are rejected
+ * @param fanOut the number of push targets on a node that does not replicate all scopes
+ * @param pushPerSite the number of push targets per site on a node that replicates all scopes
+ * @param maxRejectedRecords the number of rejected records to remember
  */
 public record GossipSettings(
         Duration tick,
@@ -50,7 +49,7 @@ public record GossipSettings(
                 || heldBytesMax <= 0
                 || Math.min(fanOut, pushPerSite) <= 0
                 || refusedMax <= 0) {
-            throw new IllegalArgumentException("a bound of gossip is not above zero");
+            throw new IllegalArgumentException("all gossip settings must be positive");
         }
     }
 

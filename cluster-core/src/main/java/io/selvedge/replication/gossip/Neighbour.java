@@ -15,14 +15,20 @@ import java.time.Instant;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What gossip knows of a node that can be reached now, and what it may still be sent. */
+/**
+ * The gossip state for one reachable node: its announced scopes, push queue and rate limits.
+ */
 final class Neighbour {
-    /** As many summaries may stay without answer before it is asked more rarely. */
+    /**
+     * The number of unanswered summaries after which polling of the neighbour backs off.
+     */
     private static final int PATIENCE = 3;
 
     private static final int BACK_OFF_TICKS_MAX = 32;
 
-    /** An edge has fewer scopes to compare. */
+    /**
+     * Multiplies the cost of requests from edges, which have fewer scopes to compare.
+     */
     private static final int DEARER_FOR_EDGES = 5;
 
     private final Subject id;
@@ -48,7 +54,9 @@ final class Neighbour {
     private @Nullable ResponseBudget debt;
     private long weighedIn = -1;
 
-    /** A digest, and what it is over. */
+    /**
+     * A cached digest together with the inputs from which it was computed.
+     */
     private record Compared(long revision, Bytes kept, Bytes known, Bytes digest) {
         static final Compared NOTHING = new Compared(-1, Bytes.EMPTY, Bytes.EMPTY, Bytes.EMPTY);
 
@@ -58,8 +66,8 @@ final class Neighbour {
     }
 
     /**
-     * @param toHub the datagrams that a paced node may still send it; null where nothing counts
-     *     them
+     * Creates the state for a newly reachable neighbour.
+     * @param cloudLimiter limits the datagrams sent to a cloud node; null for other neighbours
      */
     Neighbour(
             Subject id,
@@ -86,7 +94,9 @@ final class Neighbour {
         return nearness;
     }
 
-    /** Takes in where it is now; a neighbour that is told of anew is asked at once again. */
+    /**
+     * Updates the neighbour's site and rate class, and resets its polling backoff.
+     */
     void meet(Nearness now, @Nullable Throttle pace) {
         toHub = pace;
         nearness = now;
@@ -98,7 +108,9 @@ final class Neighbour {
         return all;
     }
 
-    /** The hashes of the scopes that it keeps, when they are not all. */
+    /**
+     * Returns the hashes of the scopes that the neighbour replicates, unless it replicates all scopes.
+     */
     ScopeHashes announced() {
         return announced;
     }
@@ -107,7 +119,9 @@ final class Neighbour {
         return all || announced.contains(scopeHash);
     }
 
-    /** The digest over the scopes that it is known to keep; empty while it has not told. */
+    /**
+     * Returns the digest of the scopes that the neighbour has announced, or empty bytes before its first announcement.
+     */
     Bytes known() {
         if (!told) {
             return Bytes.EMPTY;
@@ -116,8 +130,7 @@ final class Neighbour {
     }
 
     /**
-     * The digest over what is held of the scopes that both keep: as found before, unless other
-     * records are held now or other scopes are kept.
+     * Returns the digest of the stored records in the scopes that both nodes replicate. The digest is cached until the records or either node's scopes change.
      */
     Bytes digest(long revision, Bytes kept, Supplier<Bytes> anew) {
         if (!compared.isOf(revision, kept, known())) {
@@ -126,7 +139,9 @@ final class Neighbour {
         return compared.digest();
     }
 
-    /** Takes in which scopes it keeps; false when they are too many. */
+    /**
+     * Applies the neighbour's announcement of its scopes. Returns false if there are too many.
+     */
     boolean announce(GossipMessage.Interests interests) {
         var before = interests.all() || all ? ScopeHashes.NONE : announced;
         var after =
@@ -150,12 +165,16 @@ final class Neighbour {
         askFrom = 0;
     }
 
-    /** When it was last heard of since it came within reach. */
+    /**
+     * Returns the time of the neighbour's last message, or null if it has sent none since it became reachable.
+     */
     @Nullable Instant heardAt() {
         return heardAt;
     }
 
-    /** Whether it is due, or silent for so long that it is better left alone. */
+    /**
+     * Returns whether the neighbour may be polled in this tick. Returns false during the backoff for an unresponsive neighbour.
+     */
     boolean mayBeAsked(long tick) {
         return tick >= askFrom;
     }
@@ -171,21 +190,27 @@ final class Neighbour {
         }
     }
 
-    /** True once a tick: so two that do not know each other do not answer for ever. */
+    /**
+     * Allows one summary reply per tick, so that two nodes that do not know each other's scopes cannot reply to each other forever.
+     */
     boolean takeAnswer(long tick) {
         boolean may = answeredIn != tick;
         answeredIn = tick;
         return may;
     }
 
-    /** True once a tick, as {@link #takeAnswer}: for telling what this node keeps. */
+    /**
+     * Allows one announcement of this node's scopes per tick.
+     */
     boolean takeTelling(long tick) {
         boolean may = toldIn != tick;
         toldIn = tick;
         return may;
     }
 
-    /** A summary of this tick waits for what it says to it. */
+    /**
+     * Records the tick in which a still unanswered summary was sent, or -1 to clear it.
+     */
     void opened(long tick) {
         openedIn = tick;
     }
@@ -198,14 +223,18 @@ final class Neighbour {
         return outbox;
     }
 
-    /** True once a tick, and after it has announced other scopes. */
+    /**
+     * Returns whether the response budget should be recalculated: once per tick, and after the neighbour announces new scopes.
+     */
     boolean takeWeighing(long tick) {
         boolean due = weighedIn != tick;
         weighedIn = tick;
         return due;
     }
 
-    /** Has its answers counted from now on; null for not at all. */
+    /**
+     * Sets the budget that responses to this neighbour are charged to; null for no limit.
+     */
     void owes(@Nullable ResponseBudget counted) {
         debt = counted;
     }
@@ -214,7 +243,9 @@ final class Neighbour {
         return debt == null || debt.isBearable(now);
     }
 
-    /** Notes a datagram or a slot that it has asked for. */
+    /**
+     * Charges a requested datagram or slot to the neighbour's response budget.
+     */
     void getsAnswer(int recordBytes) {
         if (debt != null) {
             debt.add(recordBytes);
@@ -225,7 +256,9 @@ final class Neighbour {
         return !allowance.isEmpty(now) && (toHub == null || toHub.left(now) > 0);
     }
 
-    /** Notes a datagram that it is sent. */
+    /**
+     * Charges a datagram sent to the neighbour to the send rate limits.
+     */
     void spend(int bytes, RateClass sender) {
         allowance.take(bytes);
         if (toHub != null) {
@@ -237,7 +270,9 @@ final class Neighbour {
         }
     }
 
-    /** Whether answering it has not cost too much of late. */
+    /**
+     * Returns whether the neighbour's requests are still within their CPU budget.
+     */
     boolean mayAsk(Instant now) {
         return !effort.isEmpty(now);
     }
@@ -254,14 +289,15 @@ final class Neighbour {
     }
 
     /**
-     * Whether it has sent so many forged or dead records of late that none of its records is worth
-     * a look.
+     * Returns whether the neighbour has recently sent so many forged or garbage records that its records should be rejected without verification.
      */
     boolean wastesSignatures(Instant now) {
         return forgeries.isEmpty(now) || dead.isEmpty(now);
     }
 
-    /** Counts as its answers do: never between edges, where it may be the only way for news. */
+    /**
+     * Charges a garbage record to the neighbour, but only if it has a response budget. There is no limit between edges, because the neighbour may be the only source of updates.
+     */
     void sentDead() {
         if (debt != null) {
             dead.take(1);

@@ -32,17 +32,25 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The neighbours, what waits for each, and what may be sent to them now: alone and together. */
+/**
+ * Tracks a node's gossip neighbours, selects which of them to poll, and sends their queued records within the per-neighbour and total rate limits.
+ */
 final class Neighbourhood {
-    /** After a cut, the one who holds what nobody else on this side has may be any of those met. */
+    /**
+     * The maximum number of unconfirmed neighbours polled per tick. It is high because, after a network partition, any of the reconnected neighbours may have records that are missing on this side.
+     */
     private static final int MET_ASKED = 32;
 
     private static final int RANDOM_EVERY = 2;
 
-    /** Ticks without news, of records or of neighbours, after which a node rests. */
+    /**
+     * The number of ticks without changes to records or neighbours after which a node is idle.
+     */
     static final int RESTS_AFTER = 40;
 
-    /** Then it asks edges so many times more rarely: whoever gets news asks as before. */
+    /**
+     * The factor by which an idle node polls edges less often. A node that receives a change returns to the normal rate.
+     */
     static final int RARER = 4;
 
     private final GossipSettings settings;
@@ -56,7 +64,9 @@ final class Neighbourhood {
     private final LinkedHashSet<Neighbour> uncompared = new LinkedHashSet<>();
     private final Map<Subject, Throttle> toHubs = new HashMap<>();
 
-    /** Also of those who are gone: a new tunnel forgives nothing. */
+    /**
+     * The response budgets. They outlive disconnections, so that a neighbour cannot reset its budget by reconnecting.
+     */
     private final Map<Subject, ResponseBudget> debts = new HashMap<>();
 
     private final TokenBucket total;
@@ -82,14 +92,15 @@ final class Neighbourhood {
         return Collections.unmodifiableList(all);
     }
 
-    /** The site of this node. */
+    /**
+     * Returns the site of this node.
+     */
     String site() {
         return site;
     }
 
     /**
-     * Whether passing on would be an echo: hubs tell each other, and a cloud agent may send them
-     * too little to repeat all that it hears. A connector does while it has plenty left.
+     * Returns whether forwarding a record from one cloud node to another should be skipped. Cloud nodes replicate to each other directly, and a cloud agent's rate limit is too low to repeat everything. A connector forwards such records while it has ample budget.
      */
     boolean isEcho(@Nullable Neighbour from, Neighbour to, Instant now) {
         return from != null
@@ -99,7 +110,9 @@ final class Neighbourhood {
                         || (tier == RateClass.CONNECTOR && !to.affords(SyncPhase.SCOPES, now)));
     }
 
-    /** Takes in who can be reached now, and gives those who could not be before. */
+    /**
+     * Updates the set of reachable neighbours and returns those that are new.
+     */
     List<Neighbour> meet(Gossip.Neighbours near, GossipEffects turn) {
         var live = near.live();
         site = near.site();
@@ -128,7 +141,9 @@ final class Neighbourhood {
         return met;
     }
 
-    /** The same when it is met again: the hub has gone on counting. */
+    /**
+     * Returns the send limiter for a cloud node, or null for other nodes. The limiter is reused after a reconnection, because the receiver's limit is not reset either.
+     */
     private @Nullable Throttle toHub(Subject node, Gossip.Nearness nearness) {
         if (!nearness.hub()) {
             return null;
@@ -138,8 +153,7 @@ final class Neighbourhood {
     }
 
     /**
-     * Whom to ask in this tick: those known or feared to differ, and every {@value #RANDOM_EVERY}
-     * ticks some at random. The silent ones are asked ever more rarely.
+     * Selects the neighbours to poll in this tick: those that differ or are unconfirmed, plus random ones every {@value #RANDOM_POLL_TICKS} ticks. Unresponsive neighbours are polled with exponential backoff.
      */
     Collection<Neighbour> toAsk(int max, GossipEffects turn) {
         var asked = new LinkedHashSet<Neighbour>();
@@ -155,7 +169,7 @@ final class Neighbourhood {
         boolean rests = turn.tick - newsIn >= RESTS_AFTER && asked.isEmpty();
         int most = Math.max(1, max / 2);
         if (rests && kept.all()) {
-            // Of many edges it comes round to each seldom enough.
+            // With many edges, each one is already polled rarely enough.
             drawLots(Math.min(most, Math.ceilDiv(all.size(), RARER)), asked, turn);
             return asked;
         }
@@ -180,7 +194,9 @@ final class Neighbourhood {
         }
     }
 
-    /** Those come to the end of the queue, so that the next tick asks others. */
+    /**
+     * Selects the first eligible neighbours in a queue and moves them to its end, so that the next tick polls others.
+     */
     private static void firstOf(
             SequencedSet<Neighbour> queue, int max, Set<Neighbour> asked, GossipEffects turn) {
         var first = queue.stream().filter(each -> each.mayBeAsked(turn.tick)).limit(max).toList();
@@ -189,7 +205,9 @@ final class Neighbourhood {
         asked.addAll(first);
     }
 
-    /** Takes in which scopes nodes may be told of. */
+    /**
+     * Sets the function that returns the scopes that each node is authorized to read.
+     */
     void allow(Function<Subject, ScopeAcl> granted) {
         clearances = granted;
         clearancesTold++;
@@ -199,22 +217,30 @@ final class Neighbourhood {
         return clearances.apply(of.id());
     }
 
-    /** Grows whenever a neighbour may be told of other scopes, or something else is held. */
+    /**
+     * Returns a counter that increases whenever the stored records or the scope ACLs change.
+     */
     long revision() {
         return records.revision() + clearancesTold;
     }
 
-    /** Whether it keeps the scope, and its grant lets it. */
+    /**
+     * Returns whether the neighbour replicates the scope and its grant authorizes it to do so.
+     */
     boolean hears(Neighbour neighbour, ScopeIndex index) {
         return neighbour.covers(index.hash()) && clearance(neighbour).covers(index.scope());
     }
 
-    /** Has these asked soon: what they were sent may not have arrived. */
+    /**
+     * Schedules these neighbours to be polled soon, because the records pushed to them may have been lost.
+     */
     void confirm(Collection<Neighbour> told) {
         uncompared.addAll(told);
     }
 
-    /** Notes whether what it holds was found to be what this node holds. */
+    /**
+     * Records whether a comparison found the neighbour's records equal to the local records.
+     */
     void compared(Neighbour with, boolean equal) {
         if (equal) {
             uncompared.remove(with);
@@ -228,7 +254,9 @@ final class Neighbourhood {
         return !differing.isEmpty();
     }
 
-    /** Puts a slot of a scope that the neighbour hears of in line; false when there is no room. */
+    /**
+     * Queues a slot for a neighbour that is authorized to receive its scope. Returns false if the queue is full.
+     */
     boolean offer(Neighbour to, ScopeIndex index, SlotRecords entry) {
         var urgency = PushQueue.urgency(new RecordType(entry.highest().type()));
         boolean room = to.outbox().offer(index.scope(), entry.slotHash(), urgency);
@@ -241,7 +269,9 @@ final class Neighbourhood {
         return room;
     }
 
-    /** As {@link #offer}, for what the neighbour has asked for; false also when that is enough. */
+    /**
+     * Queues a slot that the neighbour requested and charges its response budget. Returns false if the queue is full or the budget is exhausted.
+     */
     boolean answer(Neighbour to, ScopeIndex index, SlotRecords entry, GossipEffects turn) {
         if (!to.mayBeAnswered(turn.now)) {
             return false;
@@ -254,7 +284,9 @@ final class Neighbourhood {
         return room;
     }
 
-    /** Where all is kept, has what a paced node asks for counted against its share. */
+    /**
+     * Sizes a neighbour's response budget by the records that it may replicate. The budget applies only if this node replicates all scopes and the neighbour is rate-limited.
+     */
     void weigh(Neighbour asking, GossipEffects turn) {
         if (!kept.all() || !asking.nearness().tier().isPaced()) {
             asking.owes(null);
@@ -273,13 +305,17 @@ final class Neighbourhood {
         }
     }
 
-    /** Lets those whose allowance was spent have another try. */
+    /**
+     * Resumes pushing to the neighbours whose send budget was exhausted.
+     */
     void tick() {
         waiting.addAll(stalled);
         stalled.clear();
     }
 
-    /** Left out when the allowance is spent: the summary of a later tick leads to it again. */
+    /**
+     * Sends a message, or drops it and returns false if the send budget is exhausted. A later summary then triggers the message again.
+     */
     boolean send(Neighbour to, GossipMessage message, GossipEffects turn) {
         if (!maySend(to, turn)) {
             differing.add(to);
@@ -289,7 +325,9 @@ final class Neighbourhood {
         return true;
     }
 
-    /** Sends what waits, as far as allowances go: what is most urgent first, to whomever. */
+    /**
+     * Sends queued records within the rate limits. Revocations go to all neighbours before any other records.
+     */
     void push(GossipEffects turn) {
         if (waiting.isEmpty()) {
             return;

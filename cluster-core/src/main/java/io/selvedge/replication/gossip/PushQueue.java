@@ -11,11 +11,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The slots whose records wait to be pushed to one neighbour, the most urgent first. Holds names,
- * not records: what is sent is what is held when it is sent.
+ * A bounded priority queue of the slots to push to one neighbour. It stores slot hashes rather than records, so that the latest version is always sent.
  */
 final class PushQueue {
-    /** Revocations. */
+    /**
+     * The priority of revocations, which are sent first.
+     */
     static final int MOST_URGENT = 0;
 
     static final int LEAST_URGENT = 6;
@@ -28,10 +29,14 @@ final class PushQueue {
         this.max = max;
     }
 
-    /** A slot, by its hash, in a scope. */
+    /**
+     * A queued slot, identified by its scope and hash.
+     */
     record Waiting(Scope scope, Bytes slotHash) {}
 
-    /** False when there is no room: then digests have to find it. */
+    /**
+     * Queues a slot unless it is already queued. Returns false if the queue is full, in which case anti-entropy delivers the record later.
+     */
     boolean offer(Scope scope, Bytes slotHash, int urgency) {
         var queue = waiting.get(urgency);
         if (queue != null && queue.containsKey(slotHash)) {
@@ -52,7 +57,9 @@ final class PushQueue {
         }
     }
 
-    /** The next slot, unless all that wait are less urgent than this. */
+    /**
+     * Removes and returns the most urgent slot, or returns null if no slot is at least as urgent as {@code leastUrgent}.
+     */
     @Nullable Waiting poll(int leastUrgent) {
         while (!waiting.isEmpty() && waiting.firstKey() <= leastUrgent) {
             var first = waiting.firstEntry().getValue().pollFirstEntry();
@@ -73,15 +80,17 @@ final class PushQueue {
         return size == 0;
     }
 
-    /** The lower, the sooner. */
+    /**
+     * Returns the push priority of a record type. Lower values are sent first.
+     */
     static int urgency(RecordType type) {
         return switch (type.number()) {
             case 6 -> MOST_URGENT; // Revocation
             case 1, 7 -> 1; // FabricSettings, TrustBundle
             case 2, 3, 8 -> 2; // NodeGrant, Community, Roster
-            case 4, 12, 13 -> 3; // Endpoint, HeldConnectors, Mapping
+            case 4, 12, 13 -> 3; // Endpoint, ActiveConnectors, NatMapping
             case 5 -> 4; // Observation
-            case 10, 11 -> 4; // LocalPods, Links: not behind thousands of services
+            case 10, 11 -> 4; // LocalPods, PeerLatencies: ahead of the many services
             case 9 -> 5; // ServiceSpec
             default -> LEAST_URGENT;
         };

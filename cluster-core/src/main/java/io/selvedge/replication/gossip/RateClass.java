@@ -4,14 +4,22 @@ package io.selvedge.replication.gossip;
 
 import io.selvedge.model.Payload.NodeGrant;
 
-/** For how many a node speaks, and so how much a hub hears of it. */
+/**
+ * Classifies nodes for gossip rate limits by how many other nodes they act for.
+ */
 public enum RateClass {
     EDGE,
-    /** A cloud agent: keeps all scopes, and speaks for itself. */
+    /**
+     * A cloud agent, which replicates all scopes but publishes only records about itself.
+     */
     AGENT,
-    /** One without the authority: speaks for its edges. */
+    /**
+     * A connector that does not host the authority. It publishes records about its edges.
+     */
     CONNECTOR,
-    /** Holds the authority's key, and so decides how much work there is. */
+    /**
+     * A node that has the authority's key. It determines the workload and is exempt from the send limits for cloud nodes.
+     */
     AUTHORITY;
 
     public static RateClass of(NodeGrant grant) {

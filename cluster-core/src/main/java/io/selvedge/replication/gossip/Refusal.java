@@ -2,31 +2,52 @@
 // Copyright the Selvedge authors
 package io.selvedge.replication.gossip;
 
-/** Why something that arrived was not taken in. */
+/**
+ * The reason why a received datagram or record was rejected.
+ */
 public enum Refusal {
-    /** It cannot be read. */
+    /**
+     * The data cannot be parsed.
+     */
     MALFORMED,
-    /** Its signature does not hold. */
+    /**
+     * The signature is invalid.
+     */
     BAD_SIGNATURE,
-    /** No node that is believed has the address it came from. */
+    /**
+     * The source address does not belong to a trusted node.
+     */
     NOT_A_NODE,
-    /** It is not signed with the key that its sender's grant names. */
+    /**
+     * The signing key differs from the key in the sender's grant.
+     */
     WRONG_KEY,
-    /** Its sender cannot be reached from here yet. */
+    /**
+     * The sender is not yet reachable from this node.
+     */
     NOT_A_NEIGHBOUR,
-    /** It is of a scope that this node does not keep. */
+    /**
+     * This node does not replicate the scope.
+     */
     NOT_KEPT_HERE,
-    /** It asks for a scope that its sender's grant does not let it see. */
+    /**
+     * The sender's grant does not authorize it to read the requested scope.
+     */
     NOT_GRANTED,
     /**
-     * Its writer or what it is about is known to be gone for good; or it ends an authority whose
-     * successor's word has yet to come, and is taken then.
+     * The record's writer or subject has been permanently removed. Also used to defer the revocation of an authority until its successor's records have arrived.
      */
     DEAD,
-    /** There is no room for it, of its writer or at all. */
+    /**
+     * The writer's storage quota or the node's total storage limit is exhausted.
+     */
     FULL,
-    /** Too many came before it, of its writer or of its sender. */
+    /**
+     * The writer or the sender exceeded its rate limit.
+     */
     RATE,
-    /** More waited already than this node can look at. */
+    /**
+     * The node's receive queue was full.
+     */
     OVERRUN
 }

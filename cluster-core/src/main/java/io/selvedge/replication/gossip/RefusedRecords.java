@@ -10,8 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The records that were refused of late, by neighbour, so that none is pulled again each tick. Of a
- * neighbour, because what one sends with a broken signature another may send whole.
+ * Remembers recently rejected records, so that they are not pulled again on every tick. Rejections are tracked per neighbour, because another neighbour may have an intact copy of a record whose signature was invalid.
  */
 final class RefusedRecords {
     private final int max;
@@ -37,13 +36,17 @@ final class RefusedRecords {
         refused.put(new Place(from, record.slotHash()), new Refused(record.version(), why));
     }
 
-    /** Whether this version, or a higher one, was refused of this neighbour. */
+    /**
+     * Returns whether this or a higher version of the slot was rejected from the given neighbour.
+     */
     boolean contains(Subject from, Bytes slotHash, Version version) {
         var known = refused.get(new Place(from, slotHash));
         return known != null && version.compareTo(known.version()) <= 0;
     }
 
-    /** Forgets what was refused for want of room, or as dead: either may have changed. */
+    /**
+     * Forgets the records that were rejected for lack of space or as garbage, because either condition may have changed.
+     */
     void reconsider() {
         refused.values().removeIf(each -> each.why() == Refusal.FULL || each.why() == Refusal.DEAD);
     }

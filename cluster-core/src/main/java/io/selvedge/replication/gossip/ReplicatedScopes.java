@@ -13,12 +13,18 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
-/** The scopes that this node keeps: those it subscribes to, and those it writes in. */
+/**
+ * Tracks the scopes that this node replicates: those that it subscribes to and those that it writes to.
+ */
 public final class ReplicatedScopes {
-    /** What a digest over all scopes is, of whatever fabric. */
+    /**
+     * The fixed digest that a node announces when it replicates all scopes.
+     */
     public static final Bytes ALL = Bytes.of("all keep".getBytes(StandardCharsets.US_ASCII));
 
-    /** After this time new records are passed on, even if no neighbour ever agreed. */
+    /**
+     * The maximum duration of the initial sync of a scope. Afterwards new records are forwarded even if no neighbour has confirmed matching digests.
+     */
     private static final int CATCHING_UP_TICKS = 30;
 
     private final TreeSet<Scope> own = new TreeSet<>();
@@ -34,7 +40,9 @@ public final class ReplicatedScopes {
         return subscriptions.covers(scope) || own.contains(scope);
     }
 
-    /** The hashes of the scopes, when they are not all. */
+    /**
+     * Returns the hashes of the replicated scopes. Meaningful only if the node does not replicate all scopes.
+     */
     ScopeHashes hashes() {
         return hashes;
     }
@@ -44,6 +52,7 @@ public final class ReplicatedScopes {
     }
 
     /**
+     * Replaces the subscriptions and starts the initial sync of the added scopes.
      * @param tick the number of ticks so far
      */
     void subscribe(Subscriptions wanted, long tick) {
@@ -59,20 +68,23 @@ public final class ReplicatedScopes {
     }
 
     /**
-     * Whether this node has only begun to keep the scope: what is new to it is no news to those
-     * that it learns it from. Never so for one that keeps all, which others rely on.
+     * Returns whether the scope is in its initial sync, during which received records are not forwarded because the neighbours already have them. Always false on a node that replicates all scopes, because other nodes rely on it.
      */
     boolean isCatchingUp(long scopeHash, long tick) {
         var until = catchingUp.get(scopeHash);
         return !all() && until != null && tick < until;
     }
 
-    /** Holds what another holds of the scopes that it covers. */
+    /**
+     * Ends the initial sync of the scopes that are shared with a neighbour whose digest matched.
+     */
     void caughtUp(LongPredicate covered) {
         catchingUp.keySet().removeIf(covered::test);
     }
 
-    /** True when nothing was written in the scope before. */
+    /**
+     * Adds a scope that this node writes to. Returns true if the node had not written to it before.
+     */
     boolean write(Scope scope) {
         boolean added = own.add(scope);
         if (added) {

@@ -6,39 +6,49 @@ import io.selvedge.ratelimit.FloodLimits;
 import java.time.Instant;
 
 /**
- * What a neighbour has been sent of late because it asked, in bytes. To catch up it may need its
- * whole share of the records, as fast as that goes, and again what was lost; beyond twice that it
- * gets a trickle. Owned by one thread.
+ * Limits the bytes sent to a neighbour in response to its requests. To catch up, a neighbour may fetch all the records that it replicates at full speed, and fetch them once more to cover losses. Beyond that it is throttled to a low rate. Not thread-safe.
  */
 final class ResponseBudget {
-    /** Forgiven each second: a dozen datagrams, and its share in ten minutes. */
+    /**
+     * The base refill rate: 12 datagrams per second. In addition, the size of the neighbour's records is refilled every ten minutes.
+     */
     private static final long TRICKLE = FloodLimits.RESPONSE_BYTES.tokens();
 
     private static final long SHARE_SECONDS = 600;
 
-    /** For comparisons, however small its share. */
+    /**
+     * The minimum budget, which lets even a neighbour with few records run comparisons.
+     */
     private static final long SLACK = FloodLimits.RESPONSE_BYTES.burst();
 
     private long owed;
     private long share;
     private long forgivenAt;
 
-    /** Notes a datagram, or a slot that may take one of its own, with so many bytes of records. */
+    /**
+     * Charges one datagram, or one slot that may need its own datagram, with the given size of records.
+     */
     void add(int recordBytes) {
         owed += SignedDatagram.COST_MIN + recordBytes;
     }
 
-    /** Notes that it may hear of so many records, of so many bytes in all. */
+    /**
+     * Sizes the budget by the number and total size of the records that the neighbour may replicate.
+     */
     void share(long records, long bytes) {
         share = records * SignedDatagram.COST_MIN + bytes;
     }
 
-    /** Whether it may be answered. */
+    /**
+     * Returns whether any budget remains for responding to the neighbour.
+     */
     boolean isBearable(Instant now) {
         return left(now) > 0;
     }
 
-    /** The same, with enough left for the steps that follow. */
+    /**
+     * Returns whether enough budget remains for a sync phase and the phases after it.
+     */
     boolean affords(SyncPhase step, Instant now) {
         return left(now) > step.reserve(SLACK);
     }

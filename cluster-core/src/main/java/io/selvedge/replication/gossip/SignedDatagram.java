@@ -13,15 +13,18 @@ import io.selvedge.wire.MalformedRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message of gossip in its {@link Envelope}, signed by the node that sends it.
- *
- * <p>A datagram may be replayed: whatever gossip says is safe to hear twice, and late.
+ * A gossip message in an {@link Envelope} that the sending node has signed.
+ * <p>There is no replay protection, because every gossip message is safe to receive twice or late.
  */
 public final class SignedDatagram {
-    /** What the envelope adds to an encoded message, in bytes, at most. */
+    /**
+     * The maximum number of bytes that the envelope adds to an encoded message.
+     */
     public static final int OVERHEAD = Envelope.OVERHEAD;
 
-    /** What one counts at least, in bytes, between two nodes: a small one costs signatures, too. */
+    /**
+     * The minimum size in bytes that rate limits charge per datagram, because even a small datagram must be signed and verified.
+     */
     public static final int COST_MIN = 1_024;
 
     /** Returns the bytes that rate limits charge for a datagram of the given size. */
@@ -35,7 +38,9 @@ public final class SignedDatagram {
         this.envelope = envelope;
     }
 
-    /** The bytes to send. */
+    /**
+     * Encodes and signs a message, and returns the datagram to send.
+     */
     public static Bytes seal(Signer sender, GossipMessage message) {
         return Envelope.seal(Envelope.Kind.GOSSIP, sender, GossipCodec.encode(message));
     }
@@ -48,13 +53,17 @@ public final class SignedDatagram {
         return envelope.sender();
     }
 
-    /** What it says, or null when the sender did not sign it. */
+    /**
+     * Verifies the signature and decodes the message. Returns null if the signature is invalid.
+     */
     public @Nullable GossipMessage message(Verifier verifier) throws MalformedRecord {
         var body = envelope.open(verifier);
         return body == null ? null : GossipCodec.decode(body);
     }
 
-    /** Whether it claims to begin a conversation; nothing is proven, and nothing decoded. */
+    /**
+     * Returns whether a datagram appears to contain a summary, which starts an exchange. Does not verify the signature or decode the message.
+     */
     public static boolean seemsToOpen(Bytes datagram) {
         try {
             return GossipCodec.seemsSummary(GossipCodec.decodeDatagram(datagram).body());

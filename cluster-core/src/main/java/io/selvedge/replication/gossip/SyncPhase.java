@@ -3,16 +3,20 @@
 package io.selvedge.replication.gossip;
 
 /**
- * How far a comparison has got. Each step leaves a part of what a neighbour may cost, and may be
- * sent, to those that follow: else two that differ much would spend all on beginning, again and
- * again, and never come to a record.
+ * The phases of an anti-entropy comparison. Each phase reserves part of a neighbour's CPU and send budgets for the later phases. Otherwise two nodes with many differences would spend their budgets on the early phases and never transfer a record.
  */
 enum SyncPhase {
-    /** Which scopes differ. */
+    /**
+     * Finds the scopes that differ.
+     */
     SCOPES(4),
-    /** Which parts of one. */
+    /**
+     * Finds the hash buckets that differ within a scope.
+     */
     BUCKETS(3),
-    /** Which slots. */
+    /**
+     * Finds the slots that differ.
+     */
     SLOTS(1);
 
     private final int eighths;
@@ -21,7 +25,9 @@ enum SyncPhase {
         this.eighths = eighths;
     }
 
-    /** What has to be left of an allowance for such a step. */
+    /**
+     * Returns the part of a budget that must remain for this phase to run.
+     */
     long reserve(long whole) {
         return whole * eighths / 8;
     }

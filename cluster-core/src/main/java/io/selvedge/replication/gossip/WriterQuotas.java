@@ -17,9 +17,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says whether a writer may have one more record taken in. Writers without a quota of their own are
- * strangers: each has {@link Quota#STRANGER}, and all of them together one rate and {@value
- * FloodLimits#MAX_UNKNOWN_WRITER_BYTES} bytes. Nothing that is held is ever given up for it.
+ * Enforces the storage and rate quotas of record writers. Each unknown writer gets {@link Quota#UNKNOWN_WRITER}, and all unknown writers share one rate limit and {@value #MAX_UNKNOWN_BYTES} bytes. Stored records are never evicted to make room.
  */
 final class WriterQuotas {
     private final RecordSet records;
@@ -29,7 +27,9 @@ final class WriterQuotas {
     private long strangersBytes;
     private long counted = -1;
 
-    /** A node that becomes a connector keeps its key, and not its rate. */
+    /**
+     * The key of a rate limiter. It includes the quota, because a node that becomes a connector has the same key but a new rate.
+     */
     private record Allowed(RecordKey writer, Quota quota) {}
 
     WriterQuotas(RecordSet records) {
@@ -42,7 +42,9 @@ final class WriterQuotas {
         rates.keySet().removeIf(each -> !each.quota().equals(quotas.apply(each.writer())));
     }
 
-    /** Why the record is not taken in, or null. Changes no quota. */
+    /**
+     * Returns the reason why a record exceeds its writer's quota, or null if it does not. Does not charge the quota.
+     */
     @Nullable Refusal refusal(SignedRecord record, @Nullable SlotRecords held, Instant now) {
         var writer = record.header().writer();
         var own = known.apply(writer);
@@ -61,12 +63,16 @@ final class WriterQuotas {
         return rate(writer, own, now).isEmpty(now) ? Refusal.RATE : null;
     }
 
-    /** Whether the writer is one whose word must find room: a full store fails closed. */
+    /**
+     * Returns whether the writer is an authority. Its records are accepted even if the store is full, so that a full store cannot block a revocation.
+     */
     boolean isAuthority(RecordKey writer) {
         return Quota.AUTHORITY.equals(known.apply(writer));
     }
 
-    /** Counts a record that was taken in: twice if it replaces one, for only that has no end. */
+    /**
+     * Charges an accepted record to its writer's rate limit. A replacement costs two tokens, because the storage quota does not limit replacements.
+     */
     void spend(RecordKey writer, boolean replaces, Instant now) {
         rate(writer, known.apply(writer), now).take(replaces ? 2 : 1);
     }
@@ -78,7 +84,9 @@ final class WriterQuotas {
                         new Allowed(writer, own), _ -> new TokenBucket(own.rate(), now));
     }
 
-    /** Counted anew only after something changed: who floods a full store costs no count. */
+    /**
+     * Returns the total size of the records from unknown writers. The value is cached until the records change, so that flooding a full store is cheap to reject.
+     */
     private long strangersBytes() {
         if (counted != records.revision()) {
             strangersBytes =

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * How records spread: a state machine of neighbours, summaries and pushes. Time and random numbers
- * are arguments. {@link io.selvedge.replication.gossip.Gossip} is the way in. Pure.
+ * Replicates records between nodes with a gossip protocol. Start with the state machine {@link io.selvedge.replication.gossip.Gossip}. The package performs no I/O; time and randomness are passed as arguments.
  */
 @NullMarked
 package io.selvedge.replication.gossip;

@@ -13,15 +13,16 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Things told apart by the first bits of their hashes, so that a difference among many is found by
- * one digest of eight bytes for a few of them.
+ * Groups items into buckets by the leading bits of their hashes. Comparing one 8-byte digest per bucket locates the differences between two large sets.
  */
 public final class Buckets {
     private static final int ITEMS = 8;
 
     private Buckets() {}
 
-    /** Consecutive buckets as a range of hashes, each by its first eight bytes. */
+    /**
+     * A range of 64-bit hash prefixes that covers consecutive buckets. {@code after} is exclusive, {@code upTo} is inclusive, and null means unbounded.
+     */
     public record Range(@Nullable Long after, @Nullable Long upTo) {
         public static final Range ALL = new Range(null, null);
 
@@ -30,7 +31,9 @@ public final class Buckets {
                     && (upTo == null || Long.compareUnsigned(hash, upTo) <= 0);
         }
 
-        /** The bounds among hashes of 16 bytes. */
+        /**
+         * Returns the exclusive lower bound as a 16-byte slot hash, or null if unbounded.
+         */
         public @Nullable Bytes slotAfter() {
             return bound(after);
         }
@@ -44,7 +47,9 @@ public final class Buckets {
         }
     }
 
-    /** How many bits make about eight things a bucket. */
+    /**
+     * Returns the number of hash bits that yields about eight items per bucket.
+     */
     public static int bits(int things) {
         int bits = 0;
         while (bits < GossipMessage.Buckets.BITS_MAX && things > ITEMS << bits) {
@@ -53,7 +58,9 @@ public final class Buckets {
         return bits;
     }
 
-    /** A digest for each bucket, 0 for an empty one; the things come in the order of hashes. */
+    /**
+     * Returns the digest of each bucket, or 0 for an empty bucket. The items must be sorted by hash.
+     */
     public static <T> long[] digests(
             int bits, Iterable<T> things, ToLongFunction<T> hash, Function<T, byte[]> digested) {
         var digests = new long[1 << bits];
@@ -73,7 +80,9 @@ public final class Buckets {
         return digests;
     }
 
-    /** Where the digests differ from {@code theirs}, which begin with bucket {@code first}. */
+    /**
+     * Returns the hash ranges in which the local bucket digests differ from {@code remote}, whose first digest belongs to bucket {@code first}.
+     */
     public static List<Range> differing(int bits, long[] ours, int first, Bytes theirs) {
         var ranges = new ArrayList<Range>();
         int count = theirs.size() / Long.BYTES;
@@ -90,7 +99,9 @@ public final class Buckets {
         return ranges;
     }
 
-    /** The hashes in the buckets from one up to, and without, another. */
+    /**
+     * Returns the hash range of the buckets from {@code from} (inclusive) to {@code to} (exclusive).
+     */
     public static Range range(int bits, int from, int to) {
         @Nullable Long after = from == 0 ? null : ((long) from << (Long.SIZE - bits)) - 1;
         @Nullable Long upTo = to == 1 << bits ? null : ((long) to << (Long.SIZE - bits)) - 1;

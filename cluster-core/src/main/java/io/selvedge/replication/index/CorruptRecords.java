@@ -13,8 +13,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The slots whose records rotted where they rest, and their versions then. A fault is no deletion:
- * until such a slot is filled again nothing older takes its place.
+ * Tracks the slots whose records were corrupt on disk, with their last known versions. Until such a slot is repaired, older versions are rejected, so that corruption cannot roll a record back.
  */
 final class CorruptRecords {
     private final Map<Scope, TreeMap<Bytes, Version>> versions = new HashMap<>();
@@ -23,12 +22,16 @@ final class CorruptRecords {
         versions.computeIfAbsent(scope, _ -> new TreeMap<>()).put(lost.slotHash(), lost.version());
     }
 
-    /** The versions that were lost in a scope, by slot hash. A view. */
+    /**
+     * Returns a read-only view of the versions lost in a scope, by slot hash.
+     */
     Map<Bytes, Version> of(Scope scope) {
         return Collections.unmodifiableMap(versions.getOrDefault(scope, new TreeMap<>()));
     }
 
-    /** Whether the record is older than what was lost of its slot. */
+    /**
+     * Returns whether the record is older than the version that was lost from its slot.
+     */
     boolean outweigh(SignedRecord record) {
         var lost = of(record.scope()).get(record.slotHash());
         return lost != null && record.version().compareTo(lost) < 0;

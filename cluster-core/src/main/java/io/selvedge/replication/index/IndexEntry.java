@@ -9,9 +9,8 @@ import io.selvedge.replication.record.SignedRecord;
 import java.nio.ByteBuffer;
 
 /**
- * What the index keeps of one record: all that merging and comparing ask, and no body.
- *
- * @param hash the {@link SignedRecord#hash}, by which the body is found
+ * The metadata that the index stores for one record. It is sufficient for merging and comparing records without reading their bodies.
+ * @param hash the {@link SignedRecord#hash}, which is used to look up the body
  * @param size the {@link SignedRecord#size}
  */
 public record IndexEntry(
@@ -29,8 +28,11 @@ public record IndexEntry(
                 record.size());
     }
 
-    /** The same, with an equal key that is held already. */
-    @SuppressWarnings("ReferenceEquality") // an equal key that is another object is what it is for
+    /**
+     * Returns this entry with the given instance of its writer key, so that entries share one key object.
+     */
+    @SuppressWarnings("ReferenceEquality") // the purpose is to replace an equal but distinct key
+                                           // object
     IndexEntry sharing(RecordKey key) {
         return key == writer
                 ? this
@@ -50,7 +52,9 @@ public record IndexEntry(
         return hash.equals(record.hash());
     }
 
-    /** Slot, version and hash: what digests are made of. */
+    /**
+     * Returns the bytes that this entry contributes to a digest: its slot hash, version and record hash.
+     */
     byte[] digested() {
         return ByteBuffer.allocate(slotHash.size() + 16 + hash.size())
                 .put(slotHash.toArray())
@@ -60,7 +64,9 @@ public record IndexEntry(
                 .array();
     }
 
-    /** By slot, and of one slot the higher hash first. */
+    /**
+     * Orders entries by slot hash, and within a slot by descending record hash.
+     */
     @Override
     public int compareTo(IndexEntry other) {
         int bySlot = slotHash.compareTo(other.slotHash);

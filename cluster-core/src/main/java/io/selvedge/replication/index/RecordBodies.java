@@ -6,12 +6,13 @@ import io.selvedge.model.Bytes;
 import io.selvedge.replication.record.SignedRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Port: where the bodies of records rest that are no longer on the heap. */
+/**
+ * Reads the bodies of records that have been evicted from the heap to storage.
+ */
 @FunctionalInterface
 public interface RecordBodies {
     /**
-     * The record with this {@link SignedRecord#hash}. Null when it does not rest here: then it
-     * counts as absent wherever its body is needed.
+     * Returns the record with the given {@link SignedRecord#hash}, or null if it is not in storage. The record is then treated as absent wherever its body is needed.
      */
     @Nullable SignedRecord read(Bytes hash);
 }

@@ -28,21 +28,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that a node holds, merged: an index on the heap over bodies that rest on disk.
- * Merging is a join: whatever the order and however often, the same records give the same set. Of a
- * slot the highest version is held; of different records with that same version the two with the
- * highest hashes, the proof that their writer <em>equivocates</em>. The proof is made of records
- * and so spreads as they do; the slot counts as absent for whoever believes, until a higher version
- * arrives.
- *
- * <p>A body stays on the heap until {@link #settle}. Verifies nothing: that comes before. Owned by
- * one thread; {@link #copy} for another.
+ * The records that a node stores, as an in-memory index over bodies on disk. Merging is commutative and idempotent, so the same records always produce the same set.
+ * <p>Each slot stores its highest version. If a writer signs different records with the same version (<em>equivocation</em>), the slot stores the two with the highest hashes as evidence, which replicates like any other record. The slot is then not trusted until a higher version arrives.
+ * <p>Bodies stay on the heap until {@link #evictBodies} is called. The caller must verify signatures before merging. Not thread-safe; use {@link #copy} to pass the set to another thread.
  */
 public final class RecordSet {
-    /** The digest of a scope of which nothing is held. */
+    /**
+     * The digest of a scope that has no records.
+     */
     public static final Bytes EMPTY_DIGEST = Sha256.shortened(Digests.sha256());
 
-    /** The order of slots, within one scope. */
+    /**
+     * Orders the records of one scope by slot.
+     */
     private static final Comparator<SignedRecord> BY_SLOT =
             Comparator.comparing((SignedRecord record) -> record.header().type())
                     .thenComparing(record -> record.header().subject())
@@ -59,24 +57,38 @@ public final class RecordSet {
     private int size;
     private long bytes;
 
-    /** What became of a record that was merged. */
+    /**
+     * The result of merging a record into the set.
+     */
     public enum Merged {
-        /** It is held now; what it superseded is not. */
+        /**
+         * The record was stored and replaced any older version.
+         */
         ACCEPTED,
-        /** It was held before. */
+        /**
+         * The record was already stored.
+         */
         ALREADY_KNOWN,
-        /** It is held now, as part of the proof that its writer equivocates. */
+        /**
+         * The record was stored as evidence that its writer signed conflicting records with the same version.
+         */
         EQUIVOCATION,
-        /** What is held of its slot outweighs it. */
+        /**
+         * The record was ignored, because the records in its slot take precedence.
+         */
         SUPERSEDED
     }
 
-    /** An empty set whose bodies never leave the heap. */
+    /**
+     * Creates an empty set that stores all record bodies on the heap.
+     */
     public RecordSet() {
         this(null, new ScopeIndexes(), new WriterUsage(), new CorruptRecords());
     }
 
-    /** An empty set. */
+    /**
+     * Creates an empty set that reads evicted record bodies from the given storage.
+     */
     public RecordSet(RecordBodies bodies) {
         this(bodies, new ScopeIndexes(), new WriterUsage(), new CorruptRecords());
     }
@@ -92,7 +104,9 @@ public final class RecordSet {
         this.losses = losses;
     }
 
-    /** As {@link #RecordSet()}, with these records. */
+    /**
+     * Creates an in-memory set that contains the given records.
+     */
     public RecordSet(Collection<SignedRecord> records) {
         this();
         records.forEach(this::merge);
@@ -106,7 +120,9 @@ public final class RecordSet {
         bytes = other.bytes;
     }
 
-    /** What {@link #merge} would answer. Changes nothing. */
+    /**
+     * Returns the result that {@link #merge} would have, without modifying the set.
+     */
     public Merged judge(SignedRecord record) {
         return judge(entry(record.scope(), record.slotHash()), record);
     }
@@ -134,8 +150,7 @@ public final class RecordSet {
     }
 
     /**
-     * Says that all that is held rests where {@link RecordBodies} reads: bodies leave the heap.
-     * Does nothing to a set that was given none.
+     * Evicts record bodies from the heap. Call this only when all records can be read through {@link RecordBodies}. Has no effect on an in-memory set.
      */
     public void settle() {
         if (bodies != null && !unsettled.isEmpty()) {
@@ -147,27 +162,37 @@ public final class RecordSet {
         return new RecordSet(this);
     }
 
-    /** Everything held, in the order of slots; a proof of equivocation is two records. */
+    /**
+     * Returns all records in slot order, including both records of an equivocation.
+     */
     public List<SignedRecord> records() {
         return scopes().stream().flatMap(scope -> records(scope).stream()).toList();
     }
 
-    /** As {@link #records}, of one scope. */
+    /**
+     * Returns the records of one scope in slot order.
+     */
     public List<SignedRecord> records(Scope scope) {
         return read(scope, _ -> true).toList();
     }
 
-    /** As {@link #records(Scope)}, of the types that may die. Reads no other bodies. */
+    /**
+     * Returns the records of a scope whose types are subject to garbage collection. Does not read the bodies of other records.
+     */
     public Stream<SignedRecord> mortals(Scope scope) {
         return read(scope, card -> !RecordGcRules.areImmortal(new RecordType(card.type())));
     }
 
-    /** What is held of a slot: nothing, a record, or the two of a proof of equivocation. */
+    /**
+     * Returns the records in a slot: none, one, or two if the writer signed conflicting records.
+     */
     public List<SignedRecord> records(Slot slot) {
         return records(slot.scope(), Sha256.of(slot));
     }
 
-    /** As {@link #records}, of one writer. Reads no other's bodies. */
+    /**
+     * Returns the records of one writer, without reading the bodies of other records.
+     */
     public List<SignedRecord> recordsOf(RecordKey writer) {
         if (writers.of(writer).records() == 0) {
             return List.of();
@@ -177,7 +202,9 @@ public final class RecordSet {
                 .toList();
     }
 
-    /** The highest version that is held of a writer, or null. Reads no bodies. */
+    /**
+     * Returns the highest stored version from a writer, or null if there is none. Does not read record bodies.
+     */
     public @Nullable Version highestOf(RecordKey writer) {
         if (writers.of(writer).records() == 0) {
             return null;
@@ -190,7 +217,9 @@ public final class RecordSet {
                 .orElse(null);
     }
 
-    /** How much is held of each writer of whom something is. A view. */
+    /**
+     * Returns a live view of the storage usage of each writer that has records.
+     */
     public Collection<WriterUsage.Share> shares() {
         return writers.all();
     }
@@ -199,12 +228,16 @@ public final class RecordSet {
         return writers.of(writer);
     }
 
-    /** What may be believed, in the order of slots: no equivocation, no type unknown here. */
+    /**
+     * Returns the decoded records in slot order. Omits unknown types, and equivocations other than revocations.
+     */
     public List<DecodedRecord> statements() {
         return scopes().stream().flatMap(scope -> statements(scope).stream()).toList();
     }
 
-    /** As {@link #statements()}, of one scope. */
+    /**
+     * Returns the decoded records of one scope, filtered as in {@link #decoded()}.
+     */
     public List<DecodedRecord> statements(Scope scope) {
         return entries(scope, null, null).stream()
                 .filter(entry -> !entry.isEquivocation() || isRevocation(entry))
@@ -215,12 +248,16 @@ public final class RecordSet {
                 .toList();
     }
 
-    /** Revoking one key and another at once revokes both. */
+    /**
+     * Returns whether a slot contains revocations. Conflicting revocations with the same version both take effect.
+     */
     private static boolean isRevocation(SlotRecords entry) {
         return entry.highest().type() == RecordType.REVOCATION.number();
     }
 
-    /** The slots whose writers equivocate. */
+    /**
+     * Returns the slots in which a writer signed conflicting records with the same version.
+     */
     public SortedSet<Slot> equivocations() {
         var slots = new TreeSet<Slot>();
         for (var index : indexes.all()) {
@@ -232,33 +269,45 @@ public final class RecordSet {
         return slots;
     }
 
-    /** The scopes of which something is held. */
+    /**
+     * Returns the scopes that contain at least one record.
+     */
     public SortedSet<Scope> scopes() {
         return indexes.scopes();
     }
 
-    /** A digest over all that is held of a scope: equal digests, equal records. */
+    /**
+     * Returns the digest of all records in a scope. Equal digests imply equal records.
+     */
     public Bytes digest(Scope scope) {
         var index = indexes.get(scope);
         return index == null ? EMPTY_DIGEST : index.digest();
     }
 
-    /** The number of records held. */
+    /**
+     * Returns the number of stored records.
+     */
     public int size() {
         return size;
     }
 
-    /** The sizes of the records held, summed. */
+    /**
+     * Returns the total size of the stored records in bytes.
+     */
     public long bytes() {
         return bytes;
     }
 
-    /** Grows whenever other records are held than before. */
+    /**
+     * Returns a counter that increases whenever the stored records change.
+     */
     public long revision() {
         return revision;
     }
 
-    /** Forgets a record, and nothing that outweighs it; true if it was held. */
+    /**
+     * Removes exactly this record, never another version in its slot. Returns true if it was stored.
+     */
     public boolean remove(SignedRecord record) {
         var entry = entry(record.scope(), record.slotHash());
         if (entry == null || entry.cards().stream().noneMatch(card -> card.isOf(record))) {
@@ -269,10 +318,8 @@ public final class RecordSet {
     }
 
     /**
-     * Forgets the slots of which something could not be read since the last call, as if never held,
-     * but for what {@link #losses} tells: whoever holds them is asked for them again.
-     *
-     * @return the scopes of these slots
+     * Removes the slots whose bodies were found unreadable since the last call, so that anti-entropy fetches them again. Their versions remain available from {@link #losses}.
+     * @return the scopes of the removed slots
      */
     public Set<Scope> dropUnreadable() {
         if (unreadable.isEmpty()) {
@@ -294,17 +341,23 @@ public final class RecordSet {
         return scopes;
     }
 
-    /** The versions of what rotted in a scope and was not made good since, by slot hash. */
+    /**
+     * Returns the versions of the corrupt records in a scope that have not been repaired yet, by slot hash.
+     */
     public Map<Bytes, Version> losses(Scope scope) {
         return losses.of(scope);
     }
 
-    /** Forgets also what was lost in these scopes. */
+    /**
+     * Stops tracking corrupt records in the matching scopes.
+     */
     public void forgetLosses(Predicate<Scope> scopes) {
         losses.forget(scopes);
     }
 
-    /** Equal when the same records are held. */
+    /**
+     * Two record sets are equal if they contain the same records.
+     */
     @Override
     public boolean equals(Object other) {
         return other instanceof RecordSet that && indexes.equals(that.indexes);
@@ -320,12 +373,16 @@ public final class RecordSet {
         return records().toString();
     }
 
-    /** What is held of each scope with a hash in the range, in the order of hashes. */
+    /**
+     * Returns the indexes of the scopes whose hashes are in the range, ordered by hash.
+     */
     public List<ScopeIndex> indexes(Buckets.Range range) {
         return indexes.within(range);
     }
 
-    /** What is held of the scope with this hash. */
+    /**
+     * Returns the index of the scope with this hash, or null if the scope has no records.
+     */
     public @Nullable ScopeIndex index(long hash) {
         return indexes.get(hash);
     }
@@ -334,7 +391,9 @@ public final class RecordSet {
         return indexes.get(scope);
     }
 
-    /** The entries of a scope whose slot hashes lie in the range; null leaves a side open. */
+    /**
+     * Returns the slots of a scope with hashes greater than {@code after} and at most {@code upTo}. A null bound is unbounded.
+     */
     public List<SlotRecords> entries(Scope scope, @Nullable Bytes after, @Nullable Bytes upTo) {
         var index = indexes.get(scope);
         return index == null ? List.of() : index.entries(after, upTo);

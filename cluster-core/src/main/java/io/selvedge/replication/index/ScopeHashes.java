@@ -13,8 +13,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set of scopes by their hashes, in the order of unsigned numbers. Immutable, and no more than
- * the bytes in which it is announced.
+ * An immutable set of 64-bit scope hashes in unsigned order. It is stored in the packed form in which nodes announce their scopes.
  */
 public final class ScopeHashes {
     public static final ScopeHashes NONE = new ScopeHashes(Bytes.EMPTY);
@@ -26,7 +25,9 @@ public final class ScopeHashes {
         this.packed = packed;
     }
 
-    /** The first eight bytes of the SHA-256 of the scope's name. */
+    /**
+     * Returns the first eight bytes of the SHA-256 hash of the scope's name.
+     */
     static long hash(Scope scope) {
         var sum = Digests.sha256();
         sum.update(scope.toString().getBytes(StandardCharsets.UTF_8));
@@ -37,7 +38,9 @@ public final class ScopeHashes {
         return sorted(scopes.stream().mapToLong(ScopeHashes::hash).toArray());
     }
 
-    /** What an announcement says: eight bytes each. */
+    /**
+     * Parses the packed hashes from an announcement, eight bytes per scope, and sorts them if necessary.
+     */
     public static ScopeHashes read(Bytes packed) {
         var read = new ScopeHashes(packed);
         for (int i = 1; i < read.size(); i++) {
@@ -48,7 +51,9 @@ public final class ScopeHashes {
         return read;
     }
 
-    /** Eight bytes each, as they are announced. */
+    /**
+     * Returns the hashes in the packed form used in announcements, eight bytes per scope.
+     */
     public Bytes packed() {
         return packed;
     }
@@ -66,7 +71,9 @@ public final class ScopeHashes {
         return next > 0 && get(next - 1) == hash;
     }
 
-    /** With what {@code others} has of a range in place of what this has; null is an open side. */
+    /**
+     * Returns a set in which the hashes within a range are replaced by those of {@code replacement}. A null bound is unbounded.
+     */
     public ScopeHashes with(@Nullable Long after, @Nullable Long upTo, ScopeHashes others) {
         if (after == null && upTo == null) {
             return others;
@@ -85,14 +92,18 @@ public final class ScopeHashes {
         return range(range.after(), range.upTo());
     }
 
-    /** Those behind {@code after}, up to and with {@code upTo}. */
+    /**
+     * Returns the hashes greater than {@code after} and at most {@code upTo}. A null bound is unbounded.
+     */
     public long[] range(@Nullable Long after, @Nullable Long upTo) {
         int from = after == null ? 0 : firstBehind(after);
         int to = upTo == null ? size() : Math.max(from, firstBehind(upTo));
         return IntStream.range(from, to).mapToLong(this::get).toArray();
     }
 
-    /** The range that holds all that either has and the other has not. */
+    /**
+     * Returns a range that contains every hash that is in only one of the two sets.
+     */
     public Buckets.Range changedSince(ScopeHashes before) {
         var now = toArray();
         var then = before.toArray();
@@ -107,7 +118,9 @@ public final class ScopeHashes {
         return new Buckets.Range(after, upTo);
     }
 
-    /** Eight bytes over all of them: equal digests, equal sets. */
+    /**
+     * Returns an 8-byte digest of the set. Equal digests imply equal sets.
+     */
     public Bytes digest() {
         if (digest == null) {
             var sum = Digests.sha256();

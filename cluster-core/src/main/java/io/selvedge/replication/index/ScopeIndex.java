@@ -11,7 +11,9 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The cards of one scope in their order, with their digest, their size and their number. */
+/**
+ * The sorted index entries of the records in one scope, with a cached digest.
+ */
 public final class ScopeIndex {
     private final Scope scope;
     private final long hash;
@@ -33,7 +35,9 @@ public final class ScopeIndex {
         return scope;
     }
 
-    /** The {@link ScopeHashes#hash} of the scope. */
+    /**
+     * Returns the {@link ScopeHashes#hash} of the scope.
+     */
     public long hash() {
         return hash;
     }
@@ -43,7 +47,9 @@ public final class ScopeIndex {
         return first < size && cards[first].slotHash().equals(slotHash) ? entryAt(first) : null;
     }
 
-    /** The entries whose slot hashes lie in the range; null leaves a side open. */
+    /**
+     * Returns the slots with hashes greater than {@code after} and at most {@code upTo}. A null bound is unbounded.
+     */
     public List<SlotRecords> entries(@Nullable Bytes after, @Nullable Bytes upTo) {
         var entries = new ArrayList<SlotRecords>();
         int end = upTo == null ? size : firstFrom(upTo, true);
@@ -83,7 +89,9 @@ public final class ScopeIndex {
         digest = null;
     }
 
-    /** Over slot, version and hash of each record, in the order of slot hashes. */
+    /**
+     * Returns the digest of the slot hash, version and record hash of every record, in slot hash order.
+     */
     public Bytes digest() {
         if (digest == null) {
             var sum = Digests.sha256();
@@ -93,7 +101,9 @@ public final class ScopeIndex {
         return digest;
     }
 
-    /** The digests of its buckets in a range, by the first bits of slot hashes; 0 for others. */
+    /**
+     * Returns the bucket digests for a range, with slots grouped by the leading bits of their hashes. Buckets outside the range are 0.
+     */
     public long[] buckets(int bits, Buckets.Range range) {
         var after = range.slotAfter();
         var upTo = range.slotUpTo();
@@ -131,7 +141,9 @@ public final class ScopeIndex {
         return new SlotRecords(Arrays.asList(cards).subList(first, first + (pair ? 2 : 1)));
     }
 
-    /** The index of the first card of this slot, or of any behind it. */
+    /**
+     * Returns the position of the first entry whose slot hash is at least {@code slotHash}, or strictly greater if {@code exclusive} is set.
+     */
     private int firstFrom(Bytes slotHash, boolean behind) {
         int low = 0;
         int high = size;

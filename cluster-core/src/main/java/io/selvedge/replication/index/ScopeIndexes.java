@@ -13,7 +13,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The indexes of the scopes of which something is held, by scope and by scope hash. */
+/**
+ * The indexes of all non-empty scopes, accessible by scope and by scope hash.
+ */
 final class ScopeIndexes {
     private static final Comparator<ScopeIndex> BY_HASH =
             (a, b) -> Long.compareUnsigned(a.hash(), b.hash());
@@ -21,12 +23,16 @@ final class ScopeIndexes {
     private final Map<Scope, ScopeIndex> byScope = new HashMap<>();
     private final List<ScopeIndex> byHash = new ArrayList<>();
 
-    /** In the order of scope hashes. A view. */
+    /**
+     * Returns a read-only view of all indexes, ordered by scope hash.
+     */
     List<ScopeIndex> all() {
         return Collections.unmodifiableList(byHash);
     }
 
-    /** As {@link #all}, of those whose hashes lie in the range. */
+    /**
+     * Returns the indexes whose scope hashes are in the range, ordered by hash.
+     */
     List<ScopeIndex> within(Buckets.Range range) {
         int from = range.after() == null ? 0 : firstBehind(range.after());
         int to = range.upTo() == null ? byHash.size() : firstBehind(range.upTo());
@@ -41,7 +47,9 @@ final class ScopeIndexes {
         return byScope.get(scope);
     }
 
-    /** The one of the scope with this hash. */
+    /**
+     * Returns the index of the scope with this hash, or null if there is none.
+     */
     @Nullable ScopeIndex get(long hash) {
         int last = firstBehind(hash) - 1;
         return last >= 0 && byHash.get(last).hash() == hash ? byHash.get(last) : null;

@@ -10,8 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is held of one slot: one record, or two of one version, the higher hash first. Keeping the
- * two highest of any number makes the proof of equivocation a join too.
+ * The index entries of one slot: one record, or two conflicting records with the same version, higher hash first. Retaining the two highest hashes makes the result independent of the order of arrival.
  */
 public record SlotRecords(List<IndexEntry> cards) {
     public SlotRecords {
@@ -38,12 +37,16 @@ public record SlotRecords(List<IndexEntry> cards) {
         return cards.size() > 1;
     }
 
-    /** The sizes of its records, summed. */
+    /**
+     * Returns the total size of the slot's records in bytes.
+     */
     public int bytes() {
         return cards.stream().mapToInt(IndexEntry::size).sum();
     }
 
-    /** What becomes of a record of this slot. */
+    /**
+     * Returns the result that merging a record into this slot would have.
+     */
     Merged judge(IndexEntry card) {
         int newer = card.compareVersion(highest());
         if (newer != 0) {
@@ -56,7 +59,9 @@ public record SlotRecords(List<IndexEntry> cards) {
         return outweighed ? Merged.SUPERSEDED : Merged.EQUIVOCATION;
     }
 
-    /** With another record of the same version. */
+    /**
+     * Adds a conflicting record with the same version and retains the two entries with the highest hashes.
+     */
     SlotRecords with(IndexEntry card) {
         return new SlotRecords(
                 Stream.concat(cards.stream(), Stream.of(card)).sorted().limit(2).toList());

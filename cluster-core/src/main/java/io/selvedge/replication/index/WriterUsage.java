@@ -8,11 +8,15 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 
-/** How much is held of each writer of whom something is. Owned by one thread. */
+/**
+ * Tracks the number and total size of the stored records per writer. Not thread-safe.
+ */
 public final class WriterUsage {
     private final Map<RecordKey, Share> shares = new HashMap<>();
 
-    /** What is held of one writer. */
+    /**
+     * The number and total size of one writer's stored records.
+     */
     public record Share(RecordKey writer, int records, long bytes) {
         private Share plus(IndexEntry entry, int sign) {
             return new Share(writer, records + sign, bytes + sign * (long) entry.size());
@@ -23,12 +27,16 @@ public final class WriterUsage {
         return shares.getOrDefault(writer, new Share(writer, 0, 0));
     }
 
-    /** A view. */
+    /**
+     * Returns a read-only view of the usage of all writers.
+     */
     Collection<Share> all() {
         return Collections.unmodifiableCollection(shares.values());
     }
 
-    /** Returns the writer's key as it is held here already: one object for all its records. */
+    /**
+     * Adds a record to its writer's usage. Returns the canonical instance of the writer's key, which all its index entries share.
+     */
     RecordKey add(IndexEntry entry) {
         var share = of(entry.writer()).plus(entry, 1);
         shares.put(share.writer(), share);

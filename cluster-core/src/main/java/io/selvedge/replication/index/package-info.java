@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The records that a node holds, merged: an index on the heap over bodies that rest elsewhere.
- * {@link io.selvedge.replication.index.RecordSet} is the way in. Pure.
+ * Stores and merges a node's records, with an in-memory index over record bodies that are stored elsewhere. Start with {@link io.selvedge.replication.index.RecordSet}. The package performs no I/O.
  */
 @NullMarked
 package io.selvedge.replication.index;

@@ -18,9 +18,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node tells its LAN of itself: its grant and its endpoint, each as signed, so that members
- * of a Community find each other with nothing but the LAN between them (N6). Replayed, it says
- * nothing new; forged, it does not verify.
+ * Encodes and parses a node's LAN announcement, which consists of its signed grant and endpoint records. Announcements let members of a Community discover each other using only the LAN. A replayed announcement has no effect, and a forged one fails verification.
  */
 final class Announcement {
     private static final int RECORDS_MAX = 2;
@@ -29,12 +27,16 @@ final class Announcement {
 
     sealed interface Read {}
 
-    /** Records of one node, not verified yet. */
+    /**
+     * The records of one node from a parsed announcement. Their signatures are not yet verified.
+     */
     record Heard(Subject node, List<SignedRecord> records) implements Read {}
 
     record Unusable(String why) implements Read {}
 
-    /** The announcement of the node in whose scope the records are; null without an endpoint. */
+    /**
+     * Builds an edge's announcement from the records in its node scope. Returns null unless they include its trusted grant and its endpoint.
+     */
     static @Nullable Bytes of(List<SignedRecord> ownScope, View view) {
         var told = new ArrayList<Bytes>();
         boolean granted = false;
@@ -71,7 +73,7 @@ final class Announcement {
             if (!(GossipCodec.decode(announcement) instanceof GossipMessage.Push(var told))
                     || told.isEmpty()
                     || told.size() > RECORDS_MAX) {
-                return new Unusable("an announcement is a grant and an endpoint");
+                return new Unusable("a LAN announcement must consist of a grant and an endpoint");
             }
             var records = new ArrayList<SignedRecord>();
             for (var bytes : told) {
@@ -82,7 +84,7 @@ final class Announcement {
                 var header = record.header();
                 if (!header.subject().equals(node)
                         || !header.scope().equals(new Scope.OfNode(node))) {
-                    return new Unusable("an announcement is of one node");
+                    return new Unusable("a LAN announcement must contain records of only one node");
                 }
             }
             return new Heard(node, records);

@@ -11,14 +11,14 @@ import java.util.Collection;
 import java.util.stream.Stream;
 
 /**
- * Whether the end of an authority has to wait. The root ends one whose key is lost once another has
- * granted all anew. Who was cut off meanwhile may hear of the end first; it would then believe
- * nobody, and so hear nothing more, for ever. So the root's word is taken once what follows is
- * here. Who can keep that away can keep away the root's word as well; and when nothing follows in
- * time, the word is taken all the same, or a stolen key would rule for want of a successor.
+ * Defers the revocation of an authority until its successor's records have arrived.
+ * <p>The root revokes an authority whose key was lost after a new authority has reissued all grants. A node that was offline may receive the revocation first. It would then trust no peer and could never receive the new grants.
+ * <p>Deferring does not help an attacker, because anyone who can block the new grants can also block the revocation. After a timeout the revocation is accepted anyway, so that a stolen key does not stay valid for lack of a successor.
  */
 final class AuthorityHandover {
-    /** Ticks within reach of others, who tell all within seconds. */
+    /**
+     * The maximum deferral in ticks. Only ticks with reachable peers are counted, and peers normally deliver all records within seconds.
+     */
     static final int PATIENCE = 1_200;
 
     private final Subject self;
@@ -33,10 +33,9 @@ final class AuthorityHandover {
     }
 
     /**
-     * Whether a record is to be taken later.
-     *
-     * @param view of what is held
-     * @param reached the nodes within reach
+     * Returns whether a record is a revocation that must be deferred.
+     * @param view the current view of the stored records
+     * @param reachable the currently reachable nodes
      */
     boolean isAwaited(SignedRecord record, View view, Collection<Subject> reached) {
         if (patience == 0
@@ -45,7 +44,7 @@ final class AuthorityHandover {
             return false;
         }
         if (awaited && judged) {
-            return true; // once a tick, for it may be offered often
+            return true; // evaluate only once per tick, because the record may arrive often
         }
         judged = true;
         awaited = isStranding(record, view, reached);
@@ -55,7 +54,9 @@ final class AuthorityHandover {
         return awaited;
     }
 
-    /** Goes on waiting; true when it has waited in vain, and is to be told the word again. */
+    /**
+     * Advances the timeout by one tick. Returns true when the timeout expires, so that the caller can fetch the revocation again.
+     */
     boolean tick(boolean withinReach) {
         judged = false;
         if (!awaited || !withinReach || patience == 0) {

@@ -23,25 +23,28 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets in datagrams that a believed node sent, from its own fabric address and with its own key. A
- * stranger's costs a look at who claims to have sent it, and no signature; nor does that of a node
- * that floods.
+ * Authenticates incoming gossip datagrams. A datagram must come from the fabric address of a trusted node and be signed with that node's key. Datagrams from unknown or flooding senders are rejected before the expensive signature check.
  */
 final class DatagramGate {
     private static final int PROVEN_MAX = 1_024;
 
-    /** Longer ones carry news, and do not come again. */
+    /**
+     * The size limit for caching a verified datagram. Larger datagrams contain updates and are not repeated.
+     */
     private static final int SHORT = 512;
 
-    /** What a datagram counts more that was proven and read, only to be one too many. */
+    /**
+     * The penalty, in datagrams, for a datagram that was verified and decoded but then exceeded a rate limit.
+     */
     private static final int FINE = 5;
 
-    /** For bytes that were proven before. */
+    /**
+     * A verifier that accepts everything, used for datagrams that were already verified.
+     */
     private static final Verifier KNOWN = (_, _, _) -> true;
 
     /**
-     * Datagrams that were proven. Neighbours that agree tell each other the same bytes again and
-     * again, and a signature takes an edge a millisecond.
+     * Recently verified datagrams. Neighbours that are in sync repeatedly send identical datagrams, and verifying a signature takes about 1 ms on an edge.
      */
     private final BoundedCache<Bytes, Boolean> proven = new BoundedCache<>(PROVEN_MAX);
 
@@ -61,7 +64,9 @@ final class DatagramGate {
 
     sealed interface Answer {}
 
-    /** A message proven to come from a node. */
+    /**
+     * An authenticated message and the node that sent it.
+     */
     record Admitted(Subject from, GossipMessage message) implements Answer {}
 
     record TurnedAway(Refusal cause, String why) implements Answer {}
@@ -70,21 +75,21 @@ final class DatagramGate {
         var from = view.nodeAt(address);
         var grant = from == null ? null : view.grant(from);
         if (from == null || grant == null) {
-            return new TurnedAway(Refusal.NOT_A_NODE, "no node has this address");
+            return new TurnedAway(Refusal.NOT_A_NODE, "the source address does not belong to a trusted node");
         }
         try {
             var datagram = SignedDatagram.parse(bytes);
             if (!grant.payload().recordKey().equals(datagram.sender())) {
-                return new TurnedAway(Refusal.WRONG_KEY, "not signed with the key of its grant");
+                return new TurnedAway(Refusal.WRONG_KEY, "the signing key does not match the sender's grant");
             }
             boolean paced = isHub(view, self) && RateClass.of(grant.payload()).isPaced();
             if (!rates.tryTake(from, SignedDatagram.cost(bytes.size()), now)
                     || (paced && !paces.tryTake(from, 1, now))) {
-                return new TurnedAway(Refusal.RATE, "its sender sends too much");
+                return new TurnedAway(Refusal.RATE, "the sender exceeded its rate limit");
             }
             var message = datagram.message(proven.get(bytes) == null ? verifier : KNOWN);
             if (message == null) {
-                return new TurnedAway(Refusal.BAD_SIGNATURE, "its signature does not hold");
+                return new TurnedAway(Refusal.BAD_SIGNATURE, "the signature is invalid");
             }
             if (bytes.size() <= SHORT) {
                 proven.put(bytes, true);
@@ -95,7 +100,9 @@ final class DatagramGate {
         }
     }
 
-    /** What it let in of a node went beyond some rate: a hub hears less of one that is to blame. */
+    /**
+     * Penalizes the sender of an admitted message that exceeded a rate limit, if the sender is at fault. A cloud node then accepts fewer datagrams from that sender.
+     */
     void fine(View view, Subject node, GossipMessage message, Predicate<SignedRecord> isLeftOut) {
         List<Bytes> pushed =
                 message instanceof GossipMessage.Push(var records) ? records : List.of();
@@ -107,7 +114,7 @@ final class DatagramGate {
     }
 
     /**
-     * A hub's only fault: it has much to compare, and passes on what has no known writer here yet.
+     * Returns whether a cloud node pushed records of its own that were not accepted. This is the only reason to penalize a cloud node, because it legitimately compares many records and forwards records whose writers are not yet known here.
      */
     private static boolean writesTooFast(
             View view, Subject hub, List<Bytes> pushed, Predicate<SignedRecord> isLeftOut) {
@@ -115,7 +122,9 @@ final class DatagramGate {
         return pushed.stream().anyMatch(each -> is(each, ownLeftOut));
     }
 
-    /** Who passes another node's record on is not to blame for how fast that one writes. */
+    /**
+     * Returns whether all pushed records were written by other known nodes. A node that only forwards records is not responsible for their writers' rates.
+     */
     private static boolean onlyPassesOn(View view, Subject node, List<Bytes> pushed) {
         Predicate<SignedRecord> ofAnother =
                 record -> {

@@ -10,14 +10,19 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** Finds the held records that have died, at the cost of what may have. */
+/**
+ * Finds the stored records that should be garbage-collected, reading only those that can be affected.
+ */
 final class DeadRecords {
     private DeadRecords() {}
 
-    /** All that are dead by what is believed. */
+    /**
+     * Returns all stored records that are garbage according to the view.
+     */
     static List<SignedRecord> all(RecordSet held, View view) {
         var due = in(held.scopes().stream().filter(scope -> !scope.isShelf()).toList(), held, view);
-        // No roster speaks of shelves, and they are too many to be read for nothing.
+        // Rosters do not cover service shards, which are large, so read only the records of revoked
+        // writers.
         for (var share : held.shares()) {
             if (view.trust().isRevokedByAuthority(share.writer())) {
                 held.recordsOf(share.writer()).stream()
@@ -29,9 +34,8 @@ final class DeadRecords {
     }
 
     /**
-     * Those that died since.
-     *
-     * @param changed the scopes of which other records are held than then
+     * Returns the records that have become garbage since an earlier view.
+     * @param changed the scopes whose records changed since that view
      */
     static List<SignedRecord> since(
             View before, Collection<Scope> changed, RecordSet held, View view) {

@@ -7,15 +7,15 @@ import io.selvedge.model.Version;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What to do when records of the own key turn up that this life of the node did not write: go above
- * them, for an earlier life may have. Somebody who goes above again and again is alive: after
- * {@value #TIMES} times with back-off the node falls silent, and says so. Time is counted in ticks,
- * which no jump of a clock disturbs.
+ * Detects another node that uses this node's record key.
+ * <p>A record that has this node's key but was not written by this process may come from an earlier incarnation, so the node republishes its records with higher versions. If the conflict recurs after {@value #MAX_ATTEMPTS} attempts with backoff, another running node has the key. This node then stops publishing and reports the problem. Time is measured in ticks, so clock jumps have no effect.
  */
 final class DuplicateKeyGuard {
     static final int TIMES = 3;
 
-    /** So long nothing foreign was seen, and the count starts over. */
+    /**
+     * The number of ticks without a conflict after which the attempt counter is reset.
+     */
     static final int CALM_TICKS = 1_200;
 
     private @Nullable Version seen;
@@ -24,7 +24,9 @@ final class DuplicateKeyGuard {
     private long due;
     private long calmAt;
 
-    /** What a tick leads to. */
+    /**
+     * The action that the node must take after a tick.
+     */
     sealed interface Step {}
 
     record Wait() implements Step {}
@@ -43,7 +45,9 @@ final class DuplicateKeyGuard {
         calmAt = tick + CALM_TICKS;
     }
 
-    /** Whether another node writes with this key. */
+    /**
+     * Returns whether this node has stopped publishing because another node uses its key.
+     */
     boolean isSilent() {
         return done > TIMES;
     }

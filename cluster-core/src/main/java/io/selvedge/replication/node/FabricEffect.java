@@ -12,35 +12,57 @@ import io.selvedge.replication.service.Services;
 import io.selvedge.replication.trust.View;
 import java.util.List;
 
-/** What a {@link RecordReplica} is to do. */
+/**
+ * An action that the caller of a {@link RecordReplica} must perform.
+ */
 public sealed interface FabricEffect {
-    /** Versions of the own key up to this one are spoken for: to be persisted first. */
+    /**
+     * Reserves the versions of this node's key up to {@code upTo}. The reservation must be persisted before any later effect.
+     */
     record Reserve(Version upTo) implements FabricEffect {}
 
-    /** Newly held: to be persisted before anything is sent. */
+    /**
+     * Persists newly accepted records. This must complete before anything is sent.
+     */
     record Store(List<SignedRecord> records) implements FabricEffect {}
 
-    /** Kept no more. */
+    /**
+     * Deletes records from storage.
+     */
     record Forget(List<SignedRecord> records) implements FabricEffect {}
 
-    /** A datagram for a fabric address. */
+    /**
+     * Sends a datagram to a fabric address.
+     */
     record Send(IpAddress to, Bytes datagram) implements FabricEffect {}
 
-    /** What everybody on the LAN may know of this node. */
+    /**
+     * Broadcasts this node's announcement on the LAN.
+     */
     record Announce(Bytes announcement) implements FabricEffect {}
 
-    /** Other records are held now, and this is what follows from them. */
+    /**
+     * Provides the new view after the stored records changed.
+     */
     record Believe(View view) implements FabricEffect {}
 
-    /** These are the services that are believed from now on. */
+    /**
+     * Provides the new set of trusted services.
+     */
     record Serve(Services services) implements FabricEffect {}
 
-    /** Something that arrived and was not taken in. */
+    /**
+     * Signals that a received datagram or record was rejected.
+     */
     record Refused(String from, Refusal cause, String detail) implements FabricEffect {}
 
-    /** Another living node writes with this node's key; this one writes nothing any more. */
+    /**
+     * Signals that another running node uses this node's key, and that this node has stopped publishing records.
+     */
     record DuplicateIdentity(Version seen) implements FabricEffect {}
 
-    /** A peer has left its direct path to this node. */
+    /**
+     * Signals that a peer has stopped using its direct path to this node.
+     */
     record DetourHeard(Subject peer) implements FabricEffect {}
 }

@@ -16,51 +16,73 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** What happens to a {@link RecordReplica}. */
+/**
+ * An event for a {@link RecordReplica} to process.
+ */
 public sealed interface FabricInput {
-    /** That {@link GossipSettings#tick} went by. */
+    /**
+     * Signals that one {@link GossipSettings#tick} interval has elapsed.
+     */
     record Tick() implements FabricInput {}
 
-    /** A datagram that came from a fabric address. */
+    /**
+     * Delivers a datagram received from a fabric address.
+     */
     record Datagram(IpAddress from, Bytes bytes) implements FabricInput {}
 
-    /** So many datagrams came that no room was left for: they were dropped unread. */
+    /**
+     * Signals that datagrams were dropped unread because the receive queue was full.
+     */
     record Overrun(int datagrams) implements FabricInput {}
 
-    /** What somebody on the LAN announced of itself. */
+    /**
+     * Delivers an unverified announcement received on the LAN.
+     */
     record Overheard(Bytes announcement) implements FabricInput {}
 
-    /** All peers that can be reached now. */
+    /**
+     * Sets the peers that are currently reachable.
+     */
     record Reached(SortedSet<Subject> peers) implements FabricInput {
         public Reached {
             peers = new TreeSet<>(peers);
         }
     }
 
-    /** As a connector: from where peers come, by subject. */
+    /**
+     * Provides the source addresses that a connector observes for its peers.
+     */
     record Sighted(SortedMap<Subject, ObservedEndpoint> peers) implements FabricInput {
         public Sighted {
             peers = new TreeMap<>(peers);
         }
     }
 
-    /** The addresses of this machine that are not Selvedge's own. */
+    /**
+     * Sets the host's underlay addresses, which exclude the addresses that Selvedge manages.
+     */
     record Underlay(List<IpAddress> addresses) implements FabricInput {
         public Underlay {
             addresses = List.copyOf(addresses);
         }
     }
 
-    /** What this node has to say of itself, as its {@link LocalPods}. */
+    /**
+     * Provides a payload that this node should publish about itself, such as its {@link LocalPods}.
+     */
     record Said(Payload payload) implements FabricInput {}
 
-    /** Records handed over by whom this node trusts: its enrolment, the authority beside it. */
+    /**
+     * Delivers records from a trusted source: the node's enrollment or an authority in the same process.
+     */
     record Published(Collection<SignedRecord> records) implements FabricInput {
         public Published {
             records = List.copyOf(records);
         }
     }
 
-    /** This node has left its direct path to a peer, who is to hear of it. */
+    /**
+     * Signals that this node has stopped using its direct path to a peer, which must be notified.
+     */
     record Detoured(Subject peer) implements FabricInput {}
 }

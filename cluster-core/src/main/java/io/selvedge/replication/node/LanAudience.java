@@ -10,13 +10,14 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Who may read what a node announces on its LAN: the edges of its site that share a Community with
- * it. Whoever is revoked is none of them from the moment it is known here.
+ * Determines which nodes may read a node's LAN announcements: the edges in the same site that share a Community with it. A revoked node is excluded as soon as its revocation arrives.
  */
 public final class LanAudience {
     private LanAudience() {}
 
-    /** Their keys; none for a node that is no edge. */
+    /**
+     * Returns the IKE keys of the nodes that may read the node's LAN announcements. Empty if the node is not an edge.
+     */
     public static SortedSet<IkeKey> of(Subject node, View view) {
         var keys = new TreeSet<IkeKey>();
         var grant = view.grant(node);

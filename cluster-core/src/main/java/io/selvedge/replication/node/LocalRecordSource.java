@@ -22,8 +22,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What a node has to say: its own endpoint, and as a connector from where others come. Gives
- * records only where they say something new.
+ * Produces the records that a node publishes: its endpoint, its self-reported state and, on a connector, the observed addresses of its peers. A record is produced only if its content has changed.
  */
 final class LocalRecordSource {
     private static final int IKE_PORT = 500;
@@ -38,8 +37,7 @@ final class LocalRecordSource {
     }
 
     /**
-     * The endpoint, when the underlay addresses are others than the standing one says; without any
-     * address the last one stays.
+     * Returns a new endpoint record if the underlay addresses differ from the published ones. If the host has no usable address, the previous record stays in effect.
      */
     List<SignedRecord> endpoint(View view, RecordSet held, Collection<IpAddress> underlay) {
         var settings = view.settings();
@@ -62,19 +60,25 @@ final class LocalRecordSource {
         return record == null ? List.of() : List.of(record);
     }
 
-    /** Notes what else it has to say of itself, in place of what it said of that type. */
+    /**
+     * Sets a payload to publish about this node, replacing any earlier payload of the same type.
+     */
     void say(Payload payload) {
         words.put(payload.type(), payload);
     }
 
-    /** Those that do not stand yet. */
+    /**
+     * Returns new records for the payloads that differ from the published ones.
+     */
     List<SignedRecord> words(RecordSet held) {
         return words.values().stream()
                 .flatMap(word -> Stream.ofNullable(own.renew(held, self, word)))
                 .toList();
     }
 
-    /** Observations of peers whose endpoints are known: NAT is seen by the difference. */
+    /**
+     * Returns new observation records for the peers whose endpoints are known. A peer is behind NAT if its observed address is not among its endpoint addresses.
+     */
     List<SignedRecord> observations(
             View view, RecordSet held, Map<Subject, ObservedEndpoint> sightings) {
         var records = new ArrayList<SignedRecord>();
@@ -96,7 +100,9 @@ final class LocalRecordSource {
         return records;
     }
 
-    /** A port alone is no news: NAT boxes choose it anew as they like. */
+    /**
+     * Returns whether an observation differs from the published one. Port changes are ignored, because NAT devices reassign ports arbitrarily.
+     */
     private boolean isNews(RecordSet held, Subject peer, Observation seen) {
         return !(own.standing(held, seen.type(), peer) instanceof Observation known
                 && known.address().equals(seen.address())

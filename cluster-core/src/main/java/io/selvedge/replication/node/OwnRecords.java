@@ -16,7 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The records that this node writes: signed anew only when they say something new. */
+/**
+ * Signs the records that this node publishes. A new version is signed only when the content changes.
+ */
 final class OwnRecords {
     private final Signer signer;
     private final OwnVersions versions;
@@ -26,12 +28,16 @@ final class OwnRecords {
         this.versions = versions;
     }
 
-    /** Makes the next version lie above one that was seen elsewhere. */
+    /**
+     * Ensures that the next version is higher than a version seen on another node.
+     */
     void raiseAbove(Version seen) {
         versions.raiseAbove(seen);
     }
 
-    /** All own records again, above a version that was seen elsewhere. */
+    /**
+     * Signs all of this node's records again, with versions higher than a version seen on another node.
+     */
     List<SignedRecord> supersede(RecordSet held, Version seen) {
         versions.raiseAbove(seen);
         var again = new ArrayList<SignedRecord>();
@@ -49,7 +55,9 @@ final class OwnRecords {
         return again;
     }
 
-    /** The payload that stands in {@code held} by this writer; two of one version do not stand. */
+    /**
+     * Returns the payload that this node currently publishes for a type and subject. Returns null if there is none, or if there are two conflicting records.
+     */
     @Nullable Payload standing(RecordSet held, RecordType type, Subject subject) {
         var slot = new Slot(new Scope.OfNode(subject), type, subject, signer.key());
         var records = held.records(slot);
@@ -58,7 +66,9 @@ final class OwnRecords {
                 : null;
     }
 
-    /** A new record of the node's scope, or null when the standing one says the same. */
+    /**
+     * Signs a new record in the subject's node scope, or returns null if the current record has the same payload.
+     */
     @Nullable SignedRecord renew(RecordSet held, Subject subject, Payload payload) {
         if (payload.equals(standing(held, payload.type(), subject))) {
             return null;

@@ -6,8 +6,7 @@ import io.selvedge.model.Version;
 import java.util.function.Consumer;
 
 /**
- * The versions that a record key gives, each once. They are reserved ahead of use, so a crash skips
- * some and repeats none: what is reserved has to rest on disk before a record goes out.
+ * Allocates unique versions for a record key. Versions are reserved in blocks before use, so a crash may skip versions but never repeats one. A reservation must be persisted before a record that uses it is sent.
  */
 final class OwnVersions {
     private static final int AHEAD = 64;
@@ -17,8 +16,9 @@ final class OwnVersions {
     private Version reserved;
 
     /**
-     * @param reserved all versions up to this one may have been given
-     * @param reserve told what is to be reserved
+     * Creates an allocator that continues after an earlier reservation.
+     * @param reserved the highest version that may already have been used
+     * @param reserve called with the upper bound of each new reservation
      */
     OwnVersions(Version reserved, Consumer<Version> reserve) {
         this.last = reserved;
@@ -26,7 +26,9 @@ final class OwnVersions {
         this.reserve = reserve;
     }
 
-    /** The next version, never given before. */
+    /**
+     * Returns a version that has never been used.
+     */
     Version next() {
         if (last.compareTo(reserved) >= 0) {
             reserveFrom(last);
@@ -35,7 +37,9 @@ final class OwnVersions {
         return last;
     }
 
-    /** Makes the next version lie above one that was seen elsewhere. */
+    /**
+     * Ensures that the next version is higher than a version seen on another node.
+     */
     void raiseAbove(Version seen) {
         if (seen.compareTo(last) > 0) {
             reserveFrom(seen);
@@ -44,7 +48,8 @@ final class OwnVersions {
     }
 
     private void reserveFrom(Version from) {
-        // Invariant: what is reserved is a version, also behind one that somebody drove to the end.
+        // Move to the next epoch if the sequence number would overflow, which another user of the
+        // key could provoke.
         reserved =
                 from.sequence() < Long.MAX_VALUE - AHEAD
                         ? new Version(from.epoch(), from.sequence() + AHEAD)

@@ -39,21 +39,17 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fabric plane of one node as a state machine: what it holds, believes and writes. Inputs, the
- * time and random numbers go in, effects come out. The actor of production and the simulator are
- * its two shells.
- *
- * <p>Owned by one thread. Effects are to be done in their order, for a version is reserved and a
- * record rests on disk before it is sent. When one cannot be done, throw the node away and make
- * another from the disk.
+ * The state machine that stores, replicates and publishes a node's records and derives its trusted view. It takes inputs, the time and random numbers, and returns effects. An actor drives it in production, and the simulator drives it in tests.
+ * <p>Not thread-safe. The caller must execute effects in order, so that versions are reserved and records are on disk before they are sent. If an effect fails, discard the replica and create a new one from disk.
  */
 public final class RecordReplica {
-    /** Ticks between two announcements of a node on its LAN. */
+    /**
+     * The interval between a node's LAN announcements, in ticks.
+     */
     static final int ANNOUNCE_TICKS = 20;
 
     /**
-     * Announcements with something new that are looked at between two ticks. What is known costs no
-     * signature and counts as none, so nobody silences a LAN with what was said on it before.
+     * The maximum number of new or invalid LAN announcements processed per tick. Known records need no signature check and are not counted, so replaying old announcements cannot block LAN discovery.
      */
     static final int OVERHEARD_MAX = 64;
 
@@ -74,7 +70,9 @@ public final class RecordReplica {
     private final List<FabricEffect> effects = new ArrayList<>();
     private final BoundedCache<GossipMessage, Bytes> sealed = new BoundedCache<>(SEALED_MAX);
 
-    /** In this turn: a hub pushes the same to hundreds. */
+    /**
+     * The datagrams signed for the current input, cached because a cloud node pushes the same message to hundreds of peers.
+     */
     private final Map<GossipMessage, Bytes> sealedNow = new HashMap<>();
 
     private Gossip.Neighbours met = new Gossip.Neighbours("", RateClass.EDGE, new TreeMap<>());
@@ -86,18 +84,15 @@ public final class RecordReplica {
     private boolean handed;
 
     /**
-     * Who a node is.
-     *
-     * @param signer its record key
-     * @param root the key that all trust comes from
+     * The identity of the local node.
+     * @param signer signs with the node's record key
+     * @param root the root key, which is the trust anchor of the fabric
      */
     public record Self(Subject subject, Signer signer, RecordKey root) {}
 
     /**
-     * Makes a node from what rests on its disk.
-     *
-     * @param reserved the last {@link FabricEffect.Reserve} of any earlier life; (1, 0) when there
-     *     was none
+     * Restores a replica from the records on disk.
+     * @param reserved the last {@link FabricEffect.Reserve} of any earlier incarnation, or (1, 0) if there was none
      */
     public RecordReplica(
             Self self,
@@ -126,37 +121,51 @@ public final class RecordReplica {
                         self.root());
     }
 
-    /** What it believes now. */
+    /**
+     * Returns the node's current trusted view.
+     */
     public View view() {
         return view;
     }
 
-    /** What it holds. Not to be changed. */
+    /**
+     * Returns the stored records. The caller must not modify them.
+     */
     public RecordSet records() {
         return gossip.records();
     }
 
-    /** Whether, as far as is known here, the neighbours hold the same. */
+    /**
+     * Returns whether this node appears to have the same records as its neighbours.
+     */
     public boolean agrees() {
         return gossip.agrees();
     }
 
-    /** How much was refused since it started, by cause; causes that never occurred are absent. */
+    /**
+     * Returns the number of rejections since startup by reason. Reasons that never occurred are omitted.
+     */
     public SortedMap<Refusal, Long> refusals() {
         return refusals.all();
     }
 
-    /** Whether a neighbour was heard of lately. */
+    /**
+     * Returns whether a message from the neighbour arrived within the given duration.
+     */
     public boolean isHeardWithin(Duration lately, Subject neighbour, Instant now) {
         return gossip.isHeardWithin(lately, neighbour, now);
     }
 
-    /** Takes note that all effects are done: what is held rests on disk. */
+    /**
+     * Evicts record bodies from the heap. Call this after all effects have been executed, when all records are on disk.
+     */
     public void settle() {
         gossip.records().settle();
     }
 
-    /** The first thing to do: takes in what the enrolment gave, and believes. */
+    /**
+     * Merges the records received during enrollment and computes the initial view. Must be called before any input is processed.
+     */
     public List<FabricEffect> start(
             Collection<SignedRecord> enrolment, Instant now, RandomGenerator random) {
         gossip(new Gossip.Subscribed(view.subscriptions(self.subject())), now, random);
@@ -166,6 +175,9 @@ public final class RecordReplica {
         return taken();
     }
 
+/**
+     * Processes one input and returns the effects that the caller must execute in order.
+     */
     public List<FabricEffect> on(FabricInput input, Instant now, RandomGenerator random) {
         switch (input) {
             case FabricInput.Tick _ -> tick(now, random);
@@ -197,7 +209,7 @@ public final class RecordReplica {
         if (!changed.isEmpty()) {
             believe(now, random);
         }
-        // Not at the start, where tunnels would wait for it.
+        // Services are not read in start(), because that would delay tunnel setup.
         var served = services.read(records(), view.trust());
         if (served != null) {
             effects.add(new FabricEffect.Serve(served));
@@ -205,7 +217,9 @@ public final class RecordReplica {
         return taken();
     }
 
-    /** Who hands records over here has thought of what follows. */
+    /**
+     * Merges records from a trusted source. Revocations of an authority are not deferred, because the source is responsible for providing the successor's records.
+     */
     private void publish(Collection<SignedRecord> records, Instant now, RandomGenerator random) {
         handed = true;
         gossip(new Gossip.Published(records), now, random);
@@ -269,7 +283,7 @@ public final class RecordReplica {
     private boolean mayOverhear() {
         boolean may = ++overheard <= OVERHEARD_MAX;
         if (!may) {
-            refusals.add(Refusal.RATE, 1); // and no effect: the flood shall not reach the log
+            refusals.add(Refusal.RATE, 1); // emit no effect, so that a flood does not fill the log
         }
         return may;
     }
@@ -281,7 +295,9 @@ public final class RecordReplica {
         };
     }
 
-    /** Tells gossip who is near, when that is news: reachability or a grant may have changed. */
+    /**
+     * Updates the gossip neighbours if reachability or a grant has changed.
+     */
     private void meet(Instant now, RandomGenerator random) {
         var near = new TreeMap<Subject, Gossip.Nearness>();
         reached.forEach(peer -> near.put(peer, nearness(peer)));
@@ -299,7 +315,9 @@ public final class RecordReplica {
                 : new Gossip.Nearness(grant.payload().site(), RateClass.of(grant.payload()));
     }
 
-    /** Says what it has to say of itself, when that may be news. */
+    /**
+     * Publishes the node's own records if they may have changed.
+     */
     private void writeOwn(Instant now, RandomGenerator random) {
         if (!mayHaveMoved) {
             return;
@@ -307,7 +325,7 @@ public final class RecordReplica {
         mayHaveMoved = false;
         if (view.isRevoked(self.signer().key())
                 || view.deaths(new Scope.OfNode(self.subject())).gone()) {
-            return; // nobody would keep it
+            return; // no node would accept the records
         }
         write(said.words(records()), now, random);
         if (write(said.endpoint(view, records(), underlay), now, random)) {
@@ -323,7 +341,9 @@ public final class RecordReplica {
         return true;
     }
 
-    /** Takes over what gossip wants, and notes of which scopes other records are held now. */
+    /**
+     * Passes an input to gossip, translates the resulting effects, and tracks the scopes that changed.
+     */
     private void gossip(Gossip.Input input, Instant now, RandomGenerator random) {
         for (var effect : gossip.on(input, now, random)) {
             switch (effect) {
@@ -335,12 +355,14 @@ public final class RecordReplica {
                     effects.add(new FabricEffect.Forget(records));
                     records.forEach(this::note);
                 }
-                case Gossip.Lost _ -> mayHaveMoved = true; // what was lost may be its own endpoint
+                case Gossip.Lost _ -> mayHaveMoved = true; // the node's own endpoint may be among the
+                                                           // lost records
                 case Gossip.Send(var to, var message) -> send(to, message);
                 case Gossip.Refused(var from, var cause, var detail) ->
                         refuse(from.toString(), cause, detail);
                 case Gossip.SelfAhead(_, var version) -> {
-                    own.raiseAbove(version); // what is signed meanwhile must not repeat a version
+                    own.raiseAbove(version); // records signed in the meantime must not reuse a
+                                             // version
                     supersession.seen(version);
                 }
             }
@@ -367,7 +389,9 @@ public final class RecordReplica {
         }
     }
 
-    /** Without news the same is said again and again; a signature takes an edge a millisecond. */
+    /**
+     * Returns the signed datagram for a message, cached if possible. An idle node repeats the same messages, and signing takes about 1 ms on an edge.
+     */
     private Bytes sealed(GossipMessage message) {
         return switch (message) {
             case GossipMessage.Summary _, GossipMessage.Agreed _, GossipMessage.Detour _ ->
@@ -386,7 +410,9 @@ public final class RecordReplica {
         }
     }
 
-    /** Reads anew what can be believed, and keeps its scopes. */
+    /**
+     * Recomputes the view from the changed scopes, then updates subscriptions, quotas and ACLs, and deletes garbage records.
+     */
     private void believe(Instant now, RandomGenerator random) {
         while (!changed.isEmpty()) {
             var before = view;
@@ -407,7 +433,9 @@ public final class RecordReplica {
         effects.add(new FabricEffect.Believe(view));
     }
 
-    /** What is held of a scope, and what was held until it rotted and is not made good yet. */
+    /**
+     * Returns the decoded records of a scope, including previously read records that became corrupt on disk and are not yet repaired.
+     */
     private List<DecodedRecord> statements(Scope scope) {
         var statements = new ArrayList<>(records().statements(scope));
         var lost = records().losses(scope);
@@ -441,7 +469,9 @@ public final class RecordReplica {
         };
     }
 
-    /** Dead, or to be taken later. */
+    /**
+     * Returns whether a record is garbage or is a revocation that must be deferred.
+     */
     private boolean isDead(SignedRecord record) {
         return view.isDead(record) || (!handed && succession.isAwaited(record, view, reached));
     }
@@ -457,7 +487,9 @@ public final class RecordReplica {
         return taken;
     }
 
-    /** Whatever the disk says was reserved: versions go on above those that are held. */
+    /**
+     * Returns the higher of the reserved version and the highest stored version, in case the reservation on disk is out of date.
+     */
     private Version highest(RecordSet held, Version reserved) {
         var known = held.highestOf(self.signer().key());
         return known == null || known.compareTo(reserved) < 0 ? reserved : known;

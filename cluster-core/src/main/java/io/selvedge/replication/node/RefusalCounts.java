@@ -8,7 +8,9 @@ import java.util.EnumMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** How much was refused since this node started, by cause. */
+/**
+ * Counts the datagrams and records rejected since the node started, by reason.
+ */
 final class RefusalCounts {
     private final EnumMap<Refusal, Long> counts = new EnumMap<>(Refusal.class);
 
@@ -16,7 +18,9 @@ final class RefusalCounts {
         counts.merge(cause, times, Long::sum);
     }
 
-    /** The causes that occurred. A copy. */
+    /**
+     * Returns a copy of the counts. Reasons that never occurred are omitted.
+     */
     SortedMap<Refusal, Long> all() {
         return Collections.unmodifiableSortedMap(new TreeMap<>(counts));
     }

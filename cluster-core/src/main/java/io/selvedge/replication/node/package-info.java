@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The fabric plane of one node without its shell: what it writes, takes in, believes and lets go.
- * {@link io.selvedge.replication.node.RecordReplica} joins the packages beside it. Pure.
+ * The replication logic of one node: publishing, accepting, trusting and deleting records. {@link io.selvedge.replication.node.RecordReplica} combines the other replication packages. The package performs no I/O.
  */
 @NullMarked
 package io.selvedge.replication.node;

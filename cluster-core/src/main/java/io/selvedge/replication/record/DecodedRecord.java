@@ -5,5 +5,7 @@ package io.selvedge.replication.record;
 import io.selvedge.model.Header;
 import io.selvedge.model.Payload;
 
-/** A verified record, decoded: who says what about whom. */
+/**
+ * The header and decoded payload of a verified record.
+ */
 public record DecodedRecord(Header header, Payload payload) {}

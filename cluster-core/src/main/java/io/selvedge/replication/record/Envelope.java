@@ -12,21 +12,26 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A message between nodes in its envelope: who sends it, and a signature that holds for one kind of
- * message alone. Reading goes in steps, so that a stranger's costs nothing: {@link #parse}, look at
- * {@link #sender}, and {@link #open}, which alone gives what is in it: nobody decodes the unproven.
+ * Wraps a message between nodes with the sender's key and a signature that is valid for only one kind of message.
+ * <p>To read a message, call {@link #parse}, check {@link #sender}, and then call {@link #open}. Messages from unknown senders can thus be rejected cheaply, and unverified content is never decoded.
  */
 public final class Envelope {
-    /** What it adds to a message, in bytes, at most. */
+    /**
+     * The maximum number of bytes that an envelope adds to a message.
+     */
     public static final int OVERHEAD = 32 + 64 + 12;
 
-    /** No datagram is larger: it holds one record of any size, or a few that are small. */
+    /**
+     * The maximum datagram size in bytes, enough for one record of maximum size or several small records.
+     */
     public static final int SIZE_MAX = RecordCodec.RECORD_SIZE_MAX + OVERHEAD + 16;
 
     private final Kind kind;
     private final GossipCodec.Datagram parts;
 
-    /** What is in an envelope; a signature over one kind is none over another, or over a record. */
+    /**
+     * The kind of message in an envelope. Each kind has its own signature context, so a signature cannot be reused for another kind or for a record.
+     */
     public enum Kind {
         GOSSIP("selvedge datagram 1\0"),
         REPORTS("selvedge reports 1\0");
@@ -43,7 +48,9 @@ public final class Envelope {
         this.parts = parts;
     }
 
-    /** The bytes to send. */
+    /**
+     * Signs a message body and returns the datagram to send.
+     */
     public static Bytes seal(Kind kind, Signer sender, Bytes body) {
         var signature = sender.sign(signed(kind, sender.key(), body));
         return GossipCodec.encode(new GossipCodec.Datagram(sender.key(), signature, body));
@@ -52,7 +59,7 @@ public final class Envelope {
     public static Envelope parse(Kind kind, Bytes datagram) throws MalformedRecord {
         if (datagram.size() > SIZE_MAX) {
             throw new MalformedRecord(
-                    "datagram", "has %d bytes; at most %d".formatted(datagram.size(), SIZE_MAX));
+                    "datagram", "has %d bytes; the limit is %d".formatted(datagram.size(), SIZE_MAX));
         }
         return new Envelope(kind, GossipCodec.decodeDatagram(datagram));
     }
@@ -61,7 +68,9 @@ public final class Envelope {
         return parts.sender();
     }
 
-    /** The message, or null when the sender did not sign it. */
+    /**
+     * Verifies the signature and returns the message body, or null if the signature is invalid.
+     */
     public @Nullable Bytes open(Verifier verifier) {
         var body = parts.body();
         return verifier.verify(sender(), signed(kind, sender(), body), parts.signature())

@@ -16,15 +16,13 @@ import java.security.Signature;
 import java.security.spec.X509EncodedKeySpec;
 
 /**
- * The proof that whoever holds a node's two keys lets one authority grant them: a signature by each
- * over both and the authority's key. Keys are public, so another site authority can name them in a
- * grant of its own; it can not prove this.
- *
- * <p>A grant may come without a proof, as older ones do. One whose proof does not hold is refused
- * like a broken signature, so a grant that is held and has a proof is proven.
+ * Proves that the owner of a node's record key and IKE key allows a specific authority to grant them. The proof consists of a signature by each key over both public keys and the authority's key. Another site authority can copy the public keys into its own grant, but cannot produce the proof.
+ * <p>The proof is optional, because older grants have none. A grant with an invalid proof is rejected like a record with an invalid signature, so the proof in a stored grant is always valid.
  */
 public final class ProofOfPossession {
-    /** Keeps these signatures from being any others. */
+    /**
+     * The domain separator that prevents these signatures from being valid in any other context.
+     */
     private static final byte[] CONTEXT =
             "selvedge possession 1\0".getBytes(StandardCharsets.US_ASCII);
 
@@ -32,7 +30,9 @@ public final class ProofOfPossession {
 
     private ProofOfPossession() {}
 
-    /** Proves to an authority that {@code node} and {@code ikePrivate} are one node's keys. */
+    /**
+     * Creates the proof for an authority that the keys of {@code node} and {@code ikePrivate} belong to the same node.
+     */
     public static Bytes prove(Signer node, IkeKey ike, PrivateKey ikePrivate, RecordKey authority) {
         var said = said(authority, node.key(), ike);
         try {
@@ -52,7 +52,9 @@ public final class ProofOfPossession {
         }
     }
 
-    /** Whether the holder of both keys lets the authority grant them. */
+    /**
+     * Returns whether the proof shows that the owner of both keys allows the authority to grant them.
+     */
     public static boolean holds(
             RecordKey authority, RecordKey node, IkeKey ike, Bytes proof, Verifier verifier) {
         if (proof.size() <= RECORD_SIGNATURE_SIZE) {
@@ -66,7 +68,9 @@ public final class ProofOfPossession {
                 && signed(ike, said, both);
     }
 
-    /** Whether a record claims no possession that is not proven. */
+    /**
+     * Returns false if the record is a grant with an invalid proof of possession, and true otherwise.
+     */
     static boolean isHonest(SignedRecord record, Verifier verifier) {
         if (!record.header().type().equals(RecordType.NODE_GRANT)) {
             return true;

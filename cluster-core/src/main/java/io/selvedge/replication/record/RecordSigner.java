@@ -9,16 +9,15 @@ import java.security.interfaces.EdECPrivateKey;
 import org.bouncycastle.math.ec.rfc8032.Ed25519;
 
 /**
- * The {@link Signer} of production: an Ed25519 key pair (RFC 8032). Safe to share between threads.
+ * The production {@link Signer}, which signs with an Ed25519 key pair (RFC 8032). Thread-safe.
  */
 public final class RecordSigner implements Signer {
     private final byte[] secret;
     private final RecordKey key;
 
     /**
-     * With both halves of a pair.
-     *
-     * @throws IllegalArgumentException when the private one is no Ed25519 key
+     * Creates a signer from a private key and its public key.
+     * @throws IllegalArgumentException if the private key is not an Ed25519 key
      */
     public RecordSigner(PrivateKey privateKey, RecordKey key) {
         this.secret = secretOf(privateKey);

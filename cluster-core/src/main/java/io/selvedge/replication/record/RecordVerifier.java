@@ -11,8 +11,7 @@ import org.bouncycastle.math.ec.rfc8032.Ed25519.PublicPoint;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a record's writer signed it (Ed25519, RFC 8032). Says nothing about whether the writer
- * may say so. Owned by one thread: it remembers parsed keys, a bounded number of them.
+ * Verifies the Ed25519 signatures (RFC 8032) of records. It does not check whether the writer is authorized. Not thread-safe, because it caches a bounded number of parsed keys.
  */
 public final class RecordVerifier implements Verifier, Predicate<SignedRecord> {
     private static final int KEYS_MAX = 1_024;
@@ -24,7 +23,9 @@ public final class RecordVerifier implements Verifier, Predicate<SignedRecord> {
         return verify(record);
     }
 
-    /** False also when the 32 bytes of the key are no point of the curve. */
+    /**
+     * Returns whether the signature is valid. Also returns false if the key is not a valid curve point.
+     */
     @Override
     public boolean verify(RecordKey key, Bytes bytes, Bytes signature) {
         var point = signature.size() == Ed25519.SIGNATURE_SIZE ? point(key) : null;

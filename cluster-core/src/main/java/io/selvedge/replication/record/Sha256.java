@@ -13,7 +13,9 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Arrays;
 
-/** SHA-256 over bytes, and over the names of records. */
+/**
+ * Computes SHA-256 hashes of bytes and of record identifiers.
+ */
 public final class Sha256 {
     private Sha256() {}
 
@@ -21,7 +23,9 @@ public final class Sha256 {
         return Bytes.of(Digests.sha256().digest(bytes.toArray()));
     }
 
-    /** Each part is preceded by its length, so that no two slots give the same input. */
+    /**
+     * Returns the truncated hash of a slot. Strings are prefixed with their length, so that different slots never produce the same input.
+     */
     public static Bytes of(Slot slot) {
         var digest = Digests.sha256();
         update(digest, slot.scope().toString());

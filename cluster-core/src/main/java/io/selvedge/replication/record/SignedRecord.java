@@ -13,8 +13,7 @@ import io.selvedge.wire.RecordCodec;
 import java.util.Optional;
 
 /**
- * A record as its writer signed it. Immutable; not yet verified. Two are equal when their bodies
- * are: a signature vouches for a record and is no part of it.
+ * An immutable record with its writer's signature, which is not necessarily verified. Two records are equal if their bodies are equal, regardless of their signatures.
  */
 public final class SignedRecord {
     private final Header header;
@@ -31,7 +30,9 @@ public final class SignedRecord {
         this.slotHash = Sha256.of(header.slot());
     }
 
-    /** Reads what {@link #bytes} gave; verifies nothing. */
+    /**
+     * Parses the encoding produced by {@link #bytes}. Does not verify the signature.
+     */
     public static SignedRecord parse(Bytes bytes) throws MalformedRecord {
         var parts = RecordCodec.parse(bytes);
         return new SignedRecord(parts.header(), parts.body(), parts.signature());
@@ -53,7 +54,9 @@ public final class SignedRecord {
         return header.version();
     }
 
-    /** What the signature covers, exactly as it arrived. */
+    /**
+     * Returns the signed bytes exactly as they were received.
+     */
     public Bytes body() {
         return body;
     }
@@ -62,29 +65,36 @@ public final class SignedRecord {
         return signature;
     }
 
-    /** The SHA-256 of the body: it tells records of one slot and version apart, and orders them. */
+    /**
+     * Returns the SHA-256 hash of the body, which distinguishes and orders records with the same slot and version.
+     */
     public Bytes hash() {
         return hash;
     }
 
-    /** The name of the slot in listings: {@value GossipMessage#HASH_SIZE} bytes of its SHA-256. */
+    /**
+     * Returns the identifier of the slot in gossip listings: the first {@value GossipMessage#HASH_SIZE} bytes of its SHA-256 hash.
+     */
     public Bytes slotHash() {
         return slotHash;
     }
 
-    /** The bytes that travel and rest. */
+    /**
+     * Returns the encoded record, as it is sent on the wire and stored on disk.
+     */
     public Bytes bytes() {
         return RecordCodec.record(body, signature);
     }
 
-    /** The length of {@link #bytes}, or a few bytes more. */
+    /**
+     * Returns the length of {@link #bytes}, possibly overestimated by a few bytes.
+     */
     public int size() {
         return body.size() + signature.size() + 6;
     }
 
     /**
-     * Decodes what the record says; empty when this version does not know the type or finds the
-     * payload malformed. Such a record is kept and passed on, and nobody here believes it.
+     * Decodes the payload. Returns empty if the type is unknown or the payload is malformed. Such a record is still stored and forwarded, but this node does not use it.
      */
     public Optional<DecodedRecord> statement() {
         try {

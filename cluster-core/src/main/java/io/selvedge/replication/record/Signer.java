@@ -14,54 +14,59 @@ import io.selvedge.wire.MalformedRecord;
 import io.selvedge.wire.RecordCodec;
 
 /**
- * A writer: its key, and what signs with it. Never give two different payloads the same version,
- * not even after a crash: that is equivocation, and every node sees the proof.
+ * Signs records with a writer's key. Callers must never sign two different payloads with the same version, even after a crash. Every node would detect this as equivocation.
  */
 public interface Signer {
     RecordKey key();
 
-    /** The signature over bytes: 64 bytes, always the same for the same bytes. */
+    /**
+     * Returns the deterministic 64-byte signature of the given bytes.
+     */
     Bytes sign(Bytes bytes);
 
     /**
-     * Signs what a payload says, and makes sure that every node can read it.
-     *
-     * @throws IllegalArgumentException when other nodes could not read the record: it is too large,
-     *     or a value lies outside the range that travels
+     * Signs a payload and checks that the resulting record can be decoded.
+     * @throws IllegalArgumentException if the record is too large or a value is outside the range that the wire format supports
      */
     default SignedRecord sign(Subject subject, Scope scope, Version version, Payload payload) {
         return sign(new Header(payload.type(), subject, key(), scope, version), payload);
     }
 
-    /** Signs under a head whose writer is this one. */
+    /**
+     * Signs a payload with the given header, which must specify this signer's key and the payload's type.
+     */
     default SignedRecord sign(Header header, Payload payload) {
         if (!header.writer().equals(key()) || !header.type().equals(payload.type())) {
-            throw new IllegalArgumentException("the head is not of this writer and payload");
+            throw new IllegalArgumentException("the header does not match the signer's key or the payload type");
         }
         var record = sign(header, RecordCodec.payload(payload));
         boolean readable =
                 record.statement().filter(said -> said.payload().equals(payload)).isPresent();
         if (!readable) {
             throw new IllegalArgumentException(
-                    "a payload is outside the range that travels: " + payload);
+                    "the payload has a value that the wire format does not support: " + payload);
         }
         return record;
     }
 
-    /** Signs a payload that is bytes already, of whatever type. */
+    /**
+     * Signs an already encoded payload of any type.
+     */
     default SignedRecord sign(
             RecordType type, Subject subject, Scope scope, Version version, Bytes payload) {
         return sign(new Header(type, subject, key(), scope, version), payload);
     }
 
-    /** Signs bytes under a head. */
+    /**
+     * Signs an already encoded payload with the given header.
+     */
     default SignedRecord sign(Header header, Bytes payload) {
         var body = RecordCodec.body(header, payload);
         try {
             return SignedRecord.parse(RecordCodec.record(body, sign(body)));
         } catch (MalformedRecord refused) {
             throw new IllegalArgumentException(
-                    "other nodes would refuse this record: " + refused.getMessage(), refused);
+                    "other nodes would reject this record: " + refused.getMessage(), refused);
         }
     }
 }

@@ -5,14 +5,15 @@ package io.selvedge.replication.record;
 import io.selvedge.model.Bytes;
 import io.selvedge.model.RecordKey;
 
-/** Tells whether a key signed bytes. The simulator has a cheap one of its own. */
+/**
+ * Verifies signatures made with a record key. The simulator uses a cheaper implementation than production.
+ */
 @FunctionalInterface
 public interface Verifier {
     boolean verify(RecordKey key, Bytes bytes, Bytes signature);
 
     /**
-     * Whether its writer signed the record, and any proof in it holds; not whether the writer may
-     * say so.
+     * Returns whether the record's signature and any proof of possession in it are valid. Does not check whether the writer is authorized.
      */
     default boolean verify(SignedRecord record) {
         return verify(record.header().writer(), record.body(), record.signature())

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * A signed record: its bytes, who signed it, and whether that is true. {@link
- * io.selvedge.replication.record.SignedRecord} is the way in. Knows nothing of who is to be
- * believed. Pure.
+ * Signs, parses and verifies records. Start with {@link io.selvedge.replication.record.SignedRecord}. The package does not decide which writers are trusted, and performs no I/O.
  */
 @NullMarked
 package io.selvedge.replication.record;

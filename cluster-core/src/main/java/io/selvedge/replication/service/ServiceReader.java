@@ -22,9 +22,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what is believed of services among the records that are held: of each part, the word of the
- * first authority without limits that has one. Reads only what changed, until trust does. Owned by
- * one thread.
+ * Derives the trusted services from the stored records. For each service part it uses the record of the highest-priority unconstrained authority. It reads only changed records, unless the set of authorities changes. Not thread-safe.
  */
 public final class ServiceReader {
     private static final Version NONE = new Version(0, 0);
@@ -33,14 +31,18 @@ public final class ServiceReader {
     private Services services = Services.NONE;
     private @Nullable List<RecordKey> writers;
 
-    /** A record on a shelf is held now, or is no more. */
+    /**
+     * Marks a service record as changed after it was stored or removed.
+     */
     public void note(SignedRecord record) {
         if (writers != null) {
             changed.add(record.header().subject());
         }
     }
 
-    /** What is believed now; null while that is what was given last. */
+    /**
+     * Returns the current trusted services, or null if nothing has changed since the last call.
+     */
     public @Nullable Services read(RecordSet held, Trust trust) {
         var heeded = trust.unlimited();
         boolean anew = !heeded.equals(writers);
@@ -77,7 +79,9 @@ public final class ServiceReader {
         }
     }
 
-    /** The last word is that of who counts first; two of one slot prove that neither counts. */
+    /**
+     * Applies records so that the highest-priority authority wins. Slots with two conflicting records are ignored.
+     */
     private static void take(
             List<SignedRecord> records, List<RecordKey> heeded, Services.Change change) {
         for (var writer : heeded.reversed()) {

@@ -29,9 +29,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All services that a node believes. Immutable, and cheap to hold: each is kept as its record says
- * it, and read when it is asked for. A change copies one shelf, and two of them are compared by the
- * shelves that differ.
+ * An immutable snapshot of all services that a node trusts. To save memory, each service is stored encoded and is decoded on access. An update copies only the affected shards, and comparing two snapshots examines only the shards that differ.
  */
 public final class Services {
     public static final Services NONE =
@@ -39,10 +37,14 @@ public final class Services {
 
     private static final long ANY = -1;
 
-    /** To look for more nodes in a record costs what planning it does. */
+    /**
+     * The maximum number of nodes to search for in an encoded record. Searching for more would cost as much as planning the service.
+     */
     private static final int SOUGHT_MAX = 16;
 
-    /** Each in the order of names, so that the parts of a service follow each other. */
+    /**
+     * The service shards. Each is sorted by name, so that the parts of a service are adjacent.
+     */
     private final List<List<Part>> shelves;
 
     private Services(List<List<Part>> shelves) {
@@ -50,15 +52,15 @@ public final class Services {
     }
 
     /**
-     * A service with the pods of all its parts.
-     *
-     * @param version grows with that of each part
+     * A trusted service with the pods from all its parts.
+     * @param version increases whenever the version of any part increases
      */
     public record Believed(ServiceSpec spec, Version version) {}
 
     /**
-     * @param nodes a bit for each node that has a pod of it, which many nodes share
-     * @param addresses some bits for each address that has one of its names
+     * One encoded part of a service, with bit masks for fast searches.
+     * @param nodes one hashed bit for each node that runs one of its pods; many nodes share a bit
+     * @param addresses a Bloom filter of the addresses that its DNS names resolve to
      */
     private record Part(
             String name, Bytes payload, long epoch, long sequence, long nodes, long addresses) {
@@ -68,11 +70,13 @@ public final class Services {
                         Objects.requireNonNull(
                                 RecordCodec.payload(RecordType.SERVICE_SPEC, payload));
             } catch (MalformedRecord never) {
-                throw new IllegalStateException("written here, and cannot be read", never);
+                throw new IllegalStateException("failed to decode a locally encoded service", never);
             }
         }
 
-        /** Without reading it: the bits of many addresses are those of any. */
+        /**
+         * Searches the encoded payload for an address without decoding it. This is needed because a Bloom filter of many addresses matches almost any address.
+         */
         boolean mentions(IpAddress address) {
             return holds(address.bytes().toArray());
         }
@@ -94,13 +98,17 @@ public final class Services {
         }
     }
 
-    /** Notes what is believed of parts from now on. Owned by one thread. */
+    /**
+     * Builds an updated snapshot from changes to service parts. Not thread-safe.
+     */
     public final class Change {
         private final Map<Integer, List<Part>> changed = new HashMap<>();
 
         private Change() {}
 
-        /** Null, or a service that is gone, ends the part. */
+        /**
+         * Adds or replaces a service part. A null spec or a tombstone removes the part.
+         */
         public Change put(String part, @Nullable ServiceSpec spec, Version version) {
             var shelf =
                     changed.computeIfAbsent(
@@ -111,7 +119,7 @@ public final class Services {
                 shelf.remove(at);
             }
             if (spec != null && !spec.equals(ServiceSpec.gone(spec.namespace(), spec.name()))) {
-                // One that names no node may be on any.
+                // A pod without a node may be on any node.
                 long nodes =
                         spec.pods().stream().anyMatch(pod -> pod.node() == null)
                                 ? ANY
@@ -144,7 +152,9 @@ public final class Services {
         return new Change();
     }
 
-    /** By {@code namespace/name}; null for one that is not, or whose first part has yet to come. */
+    /**
+     * Returns the service with the given {@code namespace/name}, or null if it does not exist or its first part has not arrived yet.
+     */
     public @Nullable Believed get(String service) {
         var shelf = shelves.get(Scope.OfService.shelf(service));
         int at = from(shelf, service);
@@ -169,7 +179,9 @@ public final class Services {
                 new Version(first.epoch(), sequence & Long.MAX_VALUE));
     }
 
-    /** The {@code namespace/name} of each, in an order that is always the same. */
+    /**
+     * Returns the {@code namespace/name} of every service, in a deterministic order.
+     */
     public Stream<String> names() {
         return shelves.stream().flatMap(List::stream).filter(Part::isFirst).map(Part::name);
     }
@@ -178,7 +190,9 @@ public final class Services {
         return shelves.stream().allMatch(List::isEmpty);
     }
 
-    /** Those with a pod on one of these nodes, and some others. */
+    /**
+     * Returns the services that have a pod on one of the given nodes. May include false positives.
+     */
     public Set<String> perhapsOn(Collection<Subject> nodes) {
         long bits = bits(nodes);
         var names = new HashSet<String>();
@@ -193,7 +207,9 @@ public final class Services {
         return names;
     }
 
-    /** Those that have this ClusterIP or, being headless, list a pod there; and some others. */
+    /**
+     * Returns the services that have this ClusterIP, or are headless and have a pod with this address. May include false positives.
+     */
     public SortedSet<String> perhapsAt(IpAddress address) {
         long bits = addressBits(address);
         var names = new TreeSet<String>();
@@ -207,7 +223,9 @@ public final class Services {
         return names;
     }
 
-    /** Whether there is any in a namespace. */
+    /**
+     * Returns whether the namespace contains at least one service.
+     */
     public boolean hasNamespace(String namespace) {
         var prefix = namespace + "/";
         for (var shelf : shelves) {
@@ -219,8 +237,10 @@ public final class Services {
         return false;
     }
 
-    /** Those of which something else is believed than before. */
-    @SuppressWarnings("ReferenceEquality") // a shortcut
+    /**
+     * Returns the services that were added, removed or modified since an earlier snapshot.
+     */
+    @SuppressWarnings("ReferenceEquality") // identical objects need no comparison
     public Set<String> changedSince(Services before) {
         var names = new HashSet<String>();
         for (int number = 0; number < shelves.size(); number++) {
@@ -246,7 +266,9 @@ public final class Services {
         return names;
     }
 
-    /** The first place whose name is not before this one. */
+    /**
+     * Returns the index of the first part whose name is not less than the given name.
+     */
     private static int from(List<Part> shelf, String name) {
         int at =
                 Collections.binarySearch(
@@ -277,7 +299,9 @@ public final class Services {
                 .reduce(0, (some, more) -> some | more);
     }
 
-    /** Four of 64, as in a Bloom filter. */
+    /**
+     * Returns the Bloom filter mask of an address, with up to four of 64 bits set.
+     */
     private static long addressBits(IpAddress address) {
         long hash = 0;
         for (byte each : address.bytes().toArray()) {

@@ -2,8 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * The services that a node believes: tens of thousands, so they are kept apart from the view, and
- * as bytes.
+ * Stores the services that a node trusts. There can be tens of thousands, so they are stored in encoded form and separately from the view.
  */
 @NullMarked
 package io.selvedge.replication.service;

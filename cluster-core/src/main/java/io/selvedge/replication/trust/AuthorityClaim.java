@@ -11,7 +11,9 @@ import java.util.Collection;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/** What an authority says within its limits; of claims that contradict, the first one counts. */
+/**
+ * A payload that an authority published within its constraints. If claims conflict, the first in the natural order wins.
+ */
 record AuthorityClaim<P extends Payload>(
         AuthorityPriority rank, Subject subject, Version version, P payload)
         implements Comparable<AuthorityClaim<?>> {
@@ -20,7 +22,9 @@ record AuthorityClaim<P extends Payload>(
                     .thenComparing(AuthorityClaim::subject)
                     .thenComparing(AuthorityClaim::version, Comparator.reverseOrder());
 
-    /** The first claim of a kind among the statements of one scope, or null. */
+    /**
+     * Returns the highest-priority valid claim of the given type among the records of one scope, or null if there is none.
+     */
     static <P extends Payload> @Nullable AuthorityClaim<P> first(
             Class<P> kind, Collection<DecodedRecord> scope, Trust trust) {
         var rosters = Rosters.of(scope);

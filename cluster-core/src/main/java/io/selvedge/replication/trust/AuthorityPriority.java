@@ -6,11 +6,8 @@ import io.selvedge.model.RecordKey;
 import java.util.Comparator;
 
 /**
- * Whose word counts when two contradict each other: the lower rank's. Of equals, that of the one
- * who proves to have the node's consent, and then the lower key's.
- *
- * @param proven whether it is a grant with a {@link
- *     io.selvedge.replication.record.ProofOfPossession}
+ * Ranks conflicting records from different authorities. The higher authority level wins, then a grant with a proof of possession, and then the lower writer key.
+ * @param hasProof whether the record is a grant with a {@link io.selvedge.replication.record.ProofOfPossession}
  */
 record AuthorityPriority(Level level, boolean proven, RecordKey writer)
         implements Comparable<AuthorityPriority> {
@@ -23,7 +20,9 @@ record AuthorityPriority(Level level, boolean proven, RecordKey writer)
         this(level, false, writer);
     }
 
-    /** In the order of precedence. */
+    /**
+     * The authority levels, from highest to lowest precedence.
+     */
     enum Level {
         ROOT,
         AUTHORITY,

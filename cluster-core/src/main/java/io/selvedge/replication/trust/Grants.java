@@ -23,9 +23,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The grants that are believed: no two claim the same fabric address or key, or overlapping pod
- * CIDRs. Claims are let in by their order, each unless one that was let in before contradicts it;
- * so the outcome depends on the set of claims alone. Not changed once others see it.
+ * The trusted node grants, among which no two share a fabric address or key or have overlapping pod CIDRs. Claims are accepted in priority order unless they conflict with an accepted claim, so the result does not depend on the order of arrival. Not modified after it is shared.
  */
 final class Grants {
     private final Map<Subject, AuthorityClaim<NodeGrant>> claims;
@@ -35,7 +33,9 @@ final class Grants {
     private final Map<RecordKey, Subject> recordKeys;
     private final Map<IkeKey, Subject> ikeKeys;
 
-    /** Of each grant the CIDRs that no other one of it contains: so all of these are disjoint. */
+    /**
+     * The pod CIDRs of all trusted grants, except those nested in another CIDR of the same grant. The keys are therefore disjoint.
+     */
     private final TreeMap<Cidr, Subject> podCidrs;
 
     private Grants() {
@@ -58,7 +58,9 @@ final class Grants {
         podCidrs = new TreeMap<>(other.podCidrs);
     }
 
-    /** Decides among claims, at most one for a subject. */
+    /**
+     * Resolves conflicts among the given claims, of which there must be at most one per node.
+     */
     static Grants of(Collection<AuthorityClaim<NodeGrant>> claims) {
         var grants = new Grants();
         claims.stream()
@@ -75,8 +77,7 @@ final class Grants {
     }
 
     /**
-     * Decides anew after the claims of some subjects changed. Claims that contradict no other, as
-     * almost all do, are exchanged at the cost of a copy; for others everything is decided anew.
+     * Returns the grants after the claims of some nodes changed. Claims without conflicts, the usual case, are replaced in a copy. Otherwise all claims are resolved again.
      */
     Grants with(Map<Subject, Optional<AuthorityClaim<NodeGrant>>> changes) {
         var next = new Grants(this);
@@ -93,7 +94,9 @@ final class Grants {
         return next;
     }
 
-    /** The nodes of whose grants something else is believed. */
+    /**
+     * Returns the nodes whose trusted grant was added, removed or modified.
+     */
     SortedSet<Subject> changedSince(Grants before) {
         return SortedMapDiff.differing(before.believed, believed);
     }
@@ -119,7 +122,9 @@ final class Grants {
         return addresses.get(address);
     }
 
-    /** The one node that has pods in a prefix; null where there is none, or are several. */
+    /**
+     * Returns the only node whose pod CIDRs overlap the prefix, or null if there are none or several.
+     */
     @Nullable Subject podsIn(Cidr prefix) {
         var before = podCidrs.lowerEntry(prefix);
         if (before != null && before.getKey().contains(prefix)) {
@@ -142,7 +147,9 @@ final class Grants {
         return recordKeys.get(key);
     }
 
-    /** Puts a claim in the place of another; false when others may have to be decided anew. */
+    /**
+     * Replaces the claim for a node. Returns false if this may affect other claims, which must then all be resolved again.
+     */
     private boolean exchange(Subject subject, @Nullable AuthorityClaim<NodeGrant> now) {
         var before = claims.get(subject);
         if (Objects.equals(before, now)) {
@@ -161,7 +168,9 @@ final class Grants {
         return true;
     }
 
-    /** One that was shut out leaves no mark; one that was let in may have shut out others. */
+    /**
+     * Removes a claim. Returns false if it was accepted and conflicts with a rejected claim, which may now be acceptable.
+     */
     private boolean takeOut(AuthorityClaim<NodeGrant> claim) {
         var subject = claim.subject();
         claims.remove(subject);

@@ -9,7 +9,9 @@ import io.selvedge.model.Payload.FabricSettings;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
-/** The addresses by which no node is reached from outside: the fabric's own, and local ones. */
+/**
+ * Matches the addresses that cannot be a node's underlay address: fabric, pod and service addresses, and non-routable addresses.
+ */
 record NonUnderlayCidrs(@Nullable FabricSettings settings) {
     boolean covers(IpAddress address) {
         return !address.isOfUseToOthers()

@@ -4,5 +4,7 @@ package io.selvedge.replication.trust;
 
 import io.selvedge.model.IpAddress;
 
-/** The underlay address and port that an association comes from, as a connector sees it. */
+/**
+ * The underlay source address and port of a peer's IKE SA, as observed by a connector.
+ */
 public record ObservedEndpoint(IpAddress address, int port) {}

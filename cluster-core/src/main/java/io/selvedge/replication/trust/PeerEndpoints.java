@@ -20,8 +20,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where nodes are, as far as it is believed: their own endpoints, mappings and connectors, and of
- * the observations by connectors that of the first that they hold. Not changed once others see it.
+ * The trusted network locations of nodes: their endpoints, NAT mappings, active connectors and observed addresses. If several connectors observe a node, one of its active connectors is preferred. Not modified after it is shared.
  */
 final class PeerEndpoints {
     private final TreeMap<Subject, Believed<Endpoint>> endpoints;
@@ -43,7 +42,9 @@ final class PeerEndpoints {
         connectors = new TreeMap<>(other.connectors);
     }
 
-    /** With what is held of these nodes read anew. */
+    /**
+     * Returns a copy in which the entries for the given nodes are recomputed from the stored records.
+     */
     PeerEndpoints with(
             Collection<Subject> nodes,
             Map<Scope, List<DecodedRecord>> held,
@@ -60,7 +61,9 @@ final class PeerEndpoints {
         return next;
     }
 
-    /** The nodes of whose whereabouts something else is believed. */
+    /**
+     * Returns the nodes whose endpoint, observed address, NAT mapping or active connectors changed.
+     */
     SortedSet<Subject> changedSince(PeerEndpoints before) {
         var changed = SortedMapDiff.differing(before.endpoints, endpoints);
         changed.addAll(SortedMapDiff.differing(before.observations, observations));
@@ -150,7 +153,9 @@ final class PeerEndpoints {
         return believed;
     }
 
-    /** The node that wrote a statement about {@code node}, when both have believed grants. */
+    /**
+     * Returns the node that wrote a record about {@code node}, or null unless both have trusted grants.
+     */
     private static @Nullable Subject author(DecodedRecord statement, Subject node, Grants grants) {
         return statement.header().subject().equals(node) && grants.believed(node) != null
                 ? grants.writerOf(statement.header().writer())

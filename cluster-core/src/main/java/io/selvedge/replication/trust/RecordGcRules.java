@@ -10,14 +10,8 @@ import io.selvedge.replication.record.SignedRecord;
 import java.util.Collection;
 
 /**
- * Which records of one scope are dead, so that nobody keeps them: those of a writer that an
- * authority revoked, those that a roster lists no longer, and all that was said in the scope of a
- * node whose last grant is dead. Follows from the records of the scope and of {@code fabric} alone,
- * which everybody who keeps the scope holds; so all come to the same.
- *
- * <p>Never dead are what death follows from: trust, rosters, revocations, and a grant of a key that
- * a site authority revoked, for whether it may hangs on that grant. A proof of equivocation dies
- * with its writer: kept, it would be with those who saw both halves in time, and with nobody else.
+ * Decides which records in a scope are garbage and must be deleted. These are the records of a writer that an authority revoked, the records that a roster no longer lists, and all records in the scope of a node whose last grant was deleted. The decision depends only on this scope and the {@code fabric} scope, so all replicas reach the same result.
+ * <p>The records on which the decision depends are never garbage: trust bundles, rosters and revocations. Neither is the grant of a key that a site authority revoked, because that grant determines whether the revocation is valid. Evidence of equivocation is deleted when its writer is revoked; otherwise it would remain only on the nodes that received both records in time.
  */
 public final class RecordGcRules {
     private final Trust trust;
@@ -48,18 +42,25 @@ public final class RecordGcRules {
                 && !rosters.isDead(statement.header());
     }
 
-    /** Whether no record of this type ever dies. */
+    /**
+     * Returns whether records of this type are never garbage-collected.
+     */
     public static boolean areImmortal(RecordType type) {
         return type.equals(RecordType.REVOCATION)
                 || type.equals(RecordType.ROSTER)
                 || type.equals(RecordType.TRUST_BUNDLE);
     }
 
-    /** Whether the scope is of a node that was granted, and is no more. */
+    /**
+     * Returns whether the scope belongs to a node that has been removed from the fabric.
+     */
     public boolean gone() {
         return gone;
     }
 
+/**
+     * Returns whether a record in this scope is garbage.
+     */
     public boolean include(SignedRecord record) {
         var header = record.header();
         if (areImmortal(header.type())) {
@@ -67,7 +68,7 @@ public final class RecordGcRules {
         }
         boolean dead = trust.isRevokedByAuthority(header.writer()) || rosters.isDead(header);
         return header.type().equals(RecordType.NODE_GRANT)
-                ? dead && !isNeeded(record) // whoever is gone may be granted anew
+                ? dead && !isNeeded(record) // a removed node may be granted again
                 : dead || gone;
     }
 

@@ -13,8 +13,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * What a revocation revokes: the key in its subject, {@code key:HEX}, whatever a later version of
- * it says, and the key in its payload. So no version undoes an earlier one.
+ * Determines the keys that a revocation record revokes: the key in its subject ({@code key:HEX}) and the key in its payload. All versions of a record share the subject, so a later version cannot undo the revocation.
  */
 public final class Revocations {
     private static final String PREFIX = "key:";
@@ -22,7 +21,7 @@ public final class Revocations {
     private Revocations() {}
 
     /**
-     * What a record says; one that revokes does so by its subject, if its payload is unreadable.
+     * Decodes a record. A revocation with an unreadable payload is decoded as revoking the key in its subject.
      */
     public static Optional<DecodedRecord> statement(SignedRecord record) {
         var said = record.statement();
@@ -33,7 +32,9 @@ public final class Revocations {
                 .map(key -> new DecodedRecord(record.header(), new Revocation(key, "unreadable")));
     }
 
-    /** The keys that a statement revokes. */
+    /**
+     * Returns the keys that a revocation record revokes.
+     */
     static SortedSet<RecordKey> keys(DecodedRecord statement, Revocation says) {
         var keys = new TreeSet<RecordKey>();
         keys.add(says.revoked());

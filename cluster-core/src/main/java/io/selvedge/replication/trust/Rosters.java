@@ -22,9 +22,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The rosters of one scope, by their writers. Each speaks only of what its own writer published; it
- * counts when all slices of a publication are there, and the highest such counts: while those of
- * another arrive, the former goes on counting.
+ * The effective rosters of one scope, by writer. A roster lists the live records of its own writer only. The latest publication whose slices have all arrived is in effect, so the previous roster applies while a new one is incomplete.
  */
 public final class Rosters {
     private final Map<RecordKey, Live> complete = new HashMap<>();
@@ -46,14 +44,15 @@ public final class Rosters {
         return rosters;
     }
 
-    /** How a roster names a record. */
+    /**
+     * Returns the hash that identifies a record in a roster.
+     */
     public static Bytes hash(RecordType type, Subject subject) {
         return Sha256.of(type, subject);
     }
 
     /**
-     * Whether a record was published and is no longer alive. Records without a publication, and
-     * those of trust itself, never die so.
+     * Returns whether the writer's roster has deleted the record. Records without a publication number, and trust bundles, rosters and revocations, are never deleted by a roster.
      */
     boolean isDead(Header header) {
         var live = complete.get(header.writer());
@@ -64,17 +63,27 @@ public final class Rosters {
                 && !live.hashes().contains(hash(header.type(), header.subject()));
     }
 
-    /** What rosters say of a record. */
+    /**
+     * The result of looking up a record in the rosters of a scope.
+     */
     enum Listed {
-        /** There is none. */
+        /**
+         * There is no complete roster.
+         */
         UNKNOWN,
-        /** At least one lists it. */
+        /**
+         * At least one roster lists the record.
+         */
         YES,
-        /** There are some, and none lists it. */
+        /**
+         * There are complete rosters, but none lists the record.
+         */
         NO
     }
 
-    /** Whether those of some writers list a record, whatever its publication. */
+    /**
+     * Looks up a record in the rosters of the matching writers, regardless of its publication number.
+     */
     Listed list(RecordType type, Subject subject, Predicate<RecordKey> writers) {
         var name = hash(type, subject);
         var listed = Listed.UNKNOWN;

@@ -9,10 +9,8 @@ import java.util.Collections;
 import java.util.function.Predicate;
 
 /**
- * The scopes that a node's grant lets it see: at least those that it subscribes to. Decided one by
- * one, for a connector is asked by thousands.
- *
- * @param all every scope; {@code scopes} then need not be asked
+ * The scopes that a node's grant authorizes it to read, which include all scopes that it subscribes to. Scopes are checked individually instead of being listed, because a connector serves thousands of nodes.
+ * @param all whether the node may read every scope, in which case {@code scopes} need not be evaluated
  */
 public record ScopeAcl(boolean all, Predicate<Scope> scopes) {
     public static final ScopeAcl ALL = new ScopeAcl(true, _ -> true);
@@ -45,7 +43,9 @@ public record ScopeAcl(boolean all, Predicate<Scope> scopes) {
         };
     }
 
-    /** By either's word: an edge does not hold all Communities of those it talks to. */
+    /**
+     * Returns whether the other node shares a site or Community with this grant. Both the other node's grant and the Community records are checked, because an edge does not store all Communities of its peers.
+     */
     private static boolean isMate(NodeGrant own, Subject other, View view) {
         var grant = view.grant(other);
         return (grant != null

@@ -12,8 +12,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What nodes say of their pods and links, as far as it is believed: each of itself, and of pods
- * only within its grant. Read from a view when it is asked for, as few are.
+ * Reads the pods and peer latencies that nodes report about themselves. Only a node's own records are trusted, and only for pod addresses within its grant. The values are read from the view on demand, because few are needed.
  */
 final class SelfReportedState {
     private SelfReportedState() {}

@@ -9,12 +9,16 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Sorted maps compared by one walk through both, which looks nothing up. */
+/**
+ * Compares two sorted maps in a single pass, without key lookups.
+ */
 final class SortedMapDiff {
     private SortedMapDiff() {}
 
-    /** The keys that have different values, or a value in one map only. */
-    @SuppressWarnings("ReferenceEquality") // a shortcut
+    /**
+     * Returns the keys whose values differ or that are present in only one map.
+     */
+    @SuppressWarnings("ReferenceEquality") // identical maps need no comparison
     static <K extends Comparable<K>, V> SortedSet<K> differing(
             SortedMap<K, V> before, SortedMap<K, V> after) {
         var differing = new TreeSet<K>();

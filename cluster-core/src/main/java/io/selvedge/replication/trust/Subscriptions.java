@@ -10,9 +10,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The scopes whose records a node keeps.
- *
- * @param all every scope, as connectors and cloud nodes do; {@code scopes} is then empty
+ * The scopes whose records a node replicates.
+ * @param all whether the node replicates every scope, as all nodes except edges do; {@code scopes} is then empty
  */
 public record Subscriptions(boolean all, SortedSet<Scope> scopes) {
     public static final Subscriptions ALL = new Subscriptions(true, Collections.emptySortedSet());
@@ -26,7 +25,9 @@ public record Subscriptions(boolean all, SortedSet<Scope> scopes) {
         return new Subscriptions(false, new TreeSet<>(scopes));
     }
 
-    /** What {@code self} has to keep by what is believed of it. */
+    /**
+     * Returns the scopes that {@code self} must replicate according to the view.
+     */
     static Subscriptions of(Subject self, View view) {
         var grant = view.grant(self);
         var scopes = new TreeSet<Scope>();

@@ -27,19 +27,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a node believes, how far, and whom no more. The root lists the authorities; the root and
- * every authority revoke keys, and a revocation counts also when its writer is revoked later: an
- * authority that is no longer trusted is revoked, and stays listed for the sake of what it revoked.
- * Nobody revokes the root.
- *
- * <p>A site authority revokes a key that is its to grant: the grant that precedence gives the key
- * to lies within its limits. It can not get at the key of an authority's node by naming it in a
- * grant of its own, nor at that of another site authority's node whose grant proves possession.
+ * The trusted authorities, their constraints, and the revoked keys.
+ * <p>The root lists the authorities. The root and all authorities can revoke keys, but the root key cannot be revoked. A revocation stays valid if its writer is later revoked. An authority that is no longer trusted is therefore revoked but remains listed.
+ * <p>A site authority can revoke a key only if the highest-priority grant for that key is within its constraints. Issuing its own grant for the key does not let it revoke a node of an unconstrained authority, or a node of another site authority whose grant has a proof of possession.
  */
 public final class Trust {
     private static final Scope FABRIC = new Scope.Fabric();
 
-    /** The newest first. */
+    /**
+     * Orders records from newest to oldest version.
+     */
     private static final Comparator<DecodedRecord> NEWEST =
             Comparator.<DecodedRecord, Version>comparing(statement -> statement.header().version())
                     .reversed()
@@ -70,7 +67,9 @@ public final class Trust {
         return trust;
     }
 
-    /** The rank of a statement that its writer may make, or null when the writer may not. */
+    /**
+     * Returns the priority of a record, or null if its writer is not authorized to publish it.
+     */
     @Nullable AuthorityPriority rank(DecodedRecord statement) {
         var writer = statement.header().writer();
         if (revoked.contains(writer)) {
@@ -81,7 +80,9 @@ public final class Trust {
                 : unlimited(writer);
     }
 
-    /** Whether a claim has the scope that it must have, and grants a key that may be granted. */
+    /**
+     * Returns whether an authority's record is in the correct scope. A grant must also be for a key that is neither revoked nor an authority key.
+     */
     boolean fits(DecodedRecord statement) {
         var scope = statement.header().scope();
         var subject = statement.header().subject();
@@ -104,48 +105,64 @@ public final class Trust {
         return revoked.contains(key);
     }
 
-    /** Whether the root or an authority without limits revoked it: {@code fabric} alone tells. */
+    /**
+     * Returns whether the root or an unconstrained authority revoked the key. This depends only on the {@code fabric} scope.
+     */
     public boolean isRevokedByAuthority(RecordKey key) {
         return revokedByAuthority.contains(key);
     }
 
-    /** Whether a site authority revoked it, rightly or not: a grant tells. */
+    /**
+     * Returns whether a site authority published a revocation for the key. The key's grant determines whether that revocation is valid.
+     */
     boolean isContested(RecordKey key) {
         return contested.contains(key);
     }
 
-    /** Whether a key is the root's, or listed by it and not revoked. */
+    /**
+     * Returns whether the key belongs to the root or to a listed authority that is not revoked.
+     */
     boolean isHeeded(RecordKey key) {
         return isAuthority(key) && !revokedByAuthority.contains(key);
     }
 
-    /** Whether a key may say anything of anybody. */
+    /**
+     * Returns whether the key belongs to the root or to an unconstrained authority that is not revoked.
+     */
     public boolean isUnlimited(RecordKey key) {
         return unlimited(key) != null && !isRevoked(key);
     }
 
-    /** The keys that may say anything of anybody, first the one whose word counts. */
+    /**
+     * Returns the keys of the root and of all unconstrained, unrevoked authorities, highest priority first.
+     */
     public List<RecordKey> unlimited() {
         return Stream.concat(Stream.of(root), authorities.keySet().stream())
                 .filter(this::isUnlimited)
                 .toList();
     }
 
-    /** Whether the same keys are heeded, with the same limits. */
+    /**
+     * Returns whether both objects trust the same authorities with the same constraints.
+     */
     public boolean sameAuthorities(Trust other) {
         return authorities.equals(other.authorities)
                 && authorities.keySet().stream()
                         .allMatch(key -> isHeeded(key) == other.isHeeded(key));
     }
 
-    /** What the root or an authority without limits has revoked since. */
+    /**
+     * Returns the keys that the root or an unconstrained authority has revoked since an earlier state.
+     */
     public Set<RecordKey> revokedSince(Trust before) {
         var since = new TreeSet<>(revokedByAuthority);
         since.removeAll(before.revokedByAuthority);
         return since;
     }
 
-    /** Whether trust itself hangs on one of these statements: a grant of a key in dispute. */
+    /**
+     * Returns whether any of the records affects trust, because it grants a key that a site authority tried to revoke.
+     */
     boolean hangsOn(Collection<DecodedRecord> statements) {
         return !contested.isEmpty()
                 && statements.stream()
@@ -161,7 +178,9 @@ public final class Trust {
         }
     }
 
-    /** Takes those of writers without limits, and gives the rest. */
+    /**
+     * Applies the revocations from unconstrained writers and returns those from site authorities.
+     */
     private List<DecodedRecord> takeRevocations(Collection<DecodedRecord> fabric) {
         var limited = new ArrayList<DecodedRecord>();
         for (var statement : fabric) {
@@ -176,7 +195,9 @@ public final class Trust {
         return limited;
     }
 
-    /** False when it is for limits to say whether the key is revoked. */
+    /**
+     * Applies the revocation of a key. Returns false if its validity depends on the constraints of a site authority.
+     */
     private boolean take(RecordKey key, RecordKey writer) {
         if (unlimited(writer) != null) {
             revoked.add(key);

@@ -36,10 +36,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node believes of the records it holds. A pure function of their set and of the root's key,
- * whatever the order of arrival: a record outside its grant, or of a revoked key, is kept but not
- * believed, and believed the moment its grant arrives. Immutable; two are equal when the same is
- * believed.
+ * The trusted state that a node derives from its stored records. It depends only on the set of records and the root key, not on the order of arrival. Records that no grant authorizes, or that were signed with a revoked key, are stored but not trusted. A record becomes trusted as soon as its grant arrives.
+ * <p>Immutable. Two views are equal if their trusted state is equal.
  */
 public final class View {
     private static final Scope FABRIC = new Scope.Fabric();
@@ -69,14 +67,18 @@ public final class View {
         this.sightings = sightings;
     }
 
-    /** A believed payload and the record it came in, as {@code type subject@version}. */
+    /**
+     * A trusted payload and a reference to its record, formatted as {@code type subject@version}.
+     */
     public record Believed<P extends Payload>(P payload, String record) {
         static <P extends Payload> Believed<P> of(P says, Subject subject, Version version) {
             return new Believed<>(says, says.type() + " " + subject + "@" + version);
         }
     }
 
-    /** Believes what can be believed of {@code statements}, under one root. */
+    /**
+     * Builds the view from decoded records, with the given root key as the trust anchor.
+     */
     public static View of(Collection<DecodedRecord> statements, RecordKey root) {
         var held = new HashMap<Scope, List<DecodedRecord>>();
         for (var statement : statements) {
@@ -111,10 +113,8 @@ public final class View {
     }
 
     /**
-     * What is believed after some scopes changed; equal to {@link #of} everything that is held
-     * then. A change of one node costs little; a change of trust or settings reads all anew.
-     *
-     * @param changed all statements that are held now of each scope that changed
+     * Returns the view after some scopes changed. The result equals that of {@link #of} for all current records. A change to one node is cheap, whereas a change to trust or settings rebuilds the whole view.
+     * @param changed all current records of each scope that changed
      */
     public View update(Map<Scope, List<DecodedRecord>> changed) {
         var now = new HashMap<>(held);
@@ -135,14 +135,18 @@ public final class View {
         return rebuild ? of(now, root) : others.isEmpty() ? this : within(now, others);
     }
 
-    /** What would be believed if this was held as well. */
+    /**
+     * Returns the view that would result from also storing the given record.
+     */
     public View with(SignedRecord record) {
         var after = new ArrayList<>(held(record.scope()));
         Revocations.statement(record).ifPresent(after::add);
         return update(Map.of(record.scope(), after));
     }
 
-    /** Reads some scopes of nodes and Communities anew, trust and settings being the same. */
+    /**
+     * Recomputes the given node and Community scopes. Trust and settings must be unchanged.
+     */
     private View within(Map<Scope, List<DecodedRecord>> now, Set<Scope> changed) {
         var claims = new TreeMap<Subject, Optional<AuthorityClaim<NodeGrant>>>();
         var nodes = new TreeSet<Subject>();
@@ -170,7 +174,9 @@ public final class View {
         return new View(root, now, trust, settings, grantsNow, communitiesNow, sightingsNow);
     }
 
-    /** Nodes about which something else may be believed once grants are others. */
+    /**
+     * Returns the nodes whose trusted endpoints may be affected by a change of grants.
+     */
     private static Set<Subject> touched(Grants before, Grants after, Set<Scope> scopes) {
         Set<Subject> touched = new HashSet<>(after.changedSince(before));
         boolean connectors =
@@ -203,7 +209,9 @@ public final class View {
         return new NonUnderlayCidrs(settings == null ? null : settings.payload());
     }
 
-    /** All statements of a scope that it was made of, believed or not. */
+    /**
+     * Returns all decoded records of a scope, including untrusted ones.
+     */
     public List<DecodedRecord> held(Scope scope) {
         return held.getOrDefault(scope, List.of());
     }
@@ -212,20 +220,23 @@ public final class View {
         return trust;
     }
 
-    /** Which records of a scope are dead. */
+    /**
+     * Returns the rules that decide which records in a scope are garbage.
+     */
     public RecordGcRules deaths(Scope scope) {
         return RecordGcRules.in(scope, held(scope), trust);
     }
 
-    /** Whether a record needs to be kept no more, by what is held of its scope. */
+    /**
+     * Returns whether a record should be deleted, based on the stored records of its scope.
+     */
     public boolean isDead(SignedRecord record) {
         return !RecordGcRules.areImmortal(record.header().type())
                 && deaths(record.scope()).include(record);
     }
 
     /**
-     * The highest in which an authority has published settings: it grows when a journal is restored
-     * or rebuilt.
+     * Returns the highest epoch in which an authority has published fabric settings, or 0. The epoch increases when the journal is restored or rebuilt.
      */
     public long epoch() {
         return held.getOrDefault(FABRIC, List.of()).stream()
@@ -237,7 +248,9 @@ public final class View {
                 .orElse(0);
     }
 
-    /** The settings of the fabric, or null before they are known. */
+    /**
+     * Returns the fabric settings, or null if they are not yet known.
+     */
     public @Nullable Believed<FabricSettings> settings() {
         return settings;
     }
@@ -263,25 +276,30 @@ public final class View {
     }
 
     /**
-     * The connectors that a node says it holds, the one by which it sends first; none while it says
-     * nothing.
+     * Returns the active connectors that a node reports, starting with the connector through which it sends. Empty if the node has reported none.
      */
     public List<Subject> connectorsOf(Subject node) {
         var said = sightings.connectors(node);
         return said == null ? List.of() : said.payload().connectors();
     }
 
-    /** What a node says of its pods; none of an address outside its grant. */
+    /**
+     * Returns the pods that a node reports, excluding addresses outside its granted pod CIDRs.
+     */
     public LocalPods pods(Subject node) {
         return SelfReportedState.pods(this, node);
     }
 
-    /** How far a node says that its peers are. */
+    /**
+     * Returns the latencies to its peers that a node reports.
+     */
     public PeerLatencies links(Subject node) {
         return SelfReportedState.links(this, node);
     }
 
-    /** The nodes of which other records are held than in a former view, or no more any. */
+    /**
+     * Returns the nodes whose records were added, changed or removed since an earlier view.
+     */
     @SuppressWarnings("ReferenceEquality") // a scope's list is replaced when it changes
     public Set<Subject> rewrittenSince(View before) {
         var nodes = new HashSet<Subject>();
@@ -300,22 +318,30 @@ public final class View {
         return Collections.unmodifiableSortedMap(communities);
     }
 
-    /** The node that a believed grant gives a fabric address, or null. */
+    /**
+     * Returns the node whose trusted grant has this fabric address, or null.
+     */
     public @Nullable Subject nodeAt(IpAddress fabricAddress) {
         return grants.nodeAt(fabricAddress);
     }
 
-    /** The one node that has pods in a prefix; null where there is none, or are several. */
+    /**
+     * Returns the only node whose pod CIDRs overlap the prefix, or null if there are none or several.
+     */
     public @Nullable Subject podsIn(Cidr prefix) {
         return grants.podsIn(prefix);
     }
 
-    /** The node that a believed grant gives a record key, or null. */
+    /**
+     * Returns the node whose trusted grant has this record key, or null.
+     */
     public @Nullable Subject writerOf(RecordKey key) {
         return grants.writerOf(key);
     }
 
-    /** Whether a key is the root's or is listed by it, revoked or not. */
+    /**
+     * Returns whether the key belongs to the root or to a listed authority, even a revoked one.
+     */
     public boolean isAuthority(RecordKey key) {
         return trust.isAuthority(key);
     }
@@ -324,7 +350,9 @@ public final class View {
         return trust.isRevoked(key);
     }
 
-    /** The members of a Community: those it lists whose own grants name it, too. Deny wins. */
+    /**
+     * Returns the members of a Community. A node is a member only if the Community lists the node and the node's grant lists the Community.
+     */
     public SortedSet<Subject> members(String community) {
         var members = new TreeSet<Subject>();
         var record = communities.get(community);
@@ -335,7 +363,9 @@ public final class View {
         return members;
     }
 
-    /** Whether {@link #members} has the node. */
+    /**
+     * Returns whether the node is among the {@link #members} of the Community.
+     */
     public boolean isMember(Subject node, String community) {
         var record = communities.get(community);
         var grant = grants.believed(node);
@@ -345,7 +375,9 @@ public final class View {
                 && grant.payload().communities().contains(community);
     }
 
-    /** The backbone peers of a node: those it names whose own grants name it, too. Deny wins. */
+    /**
+     * Returns the backbone peers of a node. Two nodes are backbone peers only if each node's grant lists the other.
+     */
     public SortedSet<Subject> backbone(Subject node) {
         var own = grants.believed(node);
         var peers = new TreeSet<Subject>();
@@ -360,17 +392,23 @@ public final class View {
         return peers;
     }
 
-    /** The scopes that {@code self} has to keep: all of them on cloud nodes. */
+    /**
+     * Returns the scopes that {@code self} must replicate. Cloud nodes replicate all scopes.
+     */
     public Subscriptions subscriptions(Subject self) {
         return Subscriptions.of(self, this);
     }
 
-    /** The scopes that a node may be told of. */
+    /**
+     * Returns the scopes that a node is authorized to read.
+     */
     public ScopeAcl clearance(Subject node) {
         return ScopeAcl.of(node, this);
     }
 
-    /** What is believed otherwise than before, at the cost of a walk through both views. */
+    /**
+     * Returns the differences from an earlier view. The cost is linear in the size of both views.
+     */
     public ViewChange since(View before) {
         return new ViewChange(
                 grants.changedSince(before.grants),

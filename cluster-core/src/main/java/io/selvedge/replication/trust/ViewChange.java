@@ -6,11 +6,10 @@ import io.selvedge.model.Subject;
 import java.util.SortedSet;
 
 /**
- * What is believed otherwise in one view than in another, beside settings and trust.
- *
- * @param granted nodes with another grant, or with one in only one view
- * @param sighted nodes that are believed elsewhere: their endpoint, or the observation of them
- * @param communities the names of Communities with other members, or in only one view
+ * The differences between two views, excluding settings and trust.
+ * @param changedGrants the nodes whose grant was added, removed or modified
+ * @param changedEndpoints the nodes whose endpoint, observed address, NAT mapping or active connectors changed
+ * @param communities the names of the Communities that were added, removed or modified
  */
 public record ViewChange(
         SortedSet<Subject> granted, SortedSet<Subject> sighted, SortedSet<String> communities) {}

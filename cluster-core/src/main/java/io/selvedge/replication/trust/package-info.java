@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What a node believes of the records it holds, under the offline root as the one anchor. {@link
- * io.selvedge.replication.trust.View} is the way in, and what planning reads. Pure.
+ * Derives a node's trusted state from its records, with the offline root key as the only trust anchor. Start with {@link io.selvedge.replication.trust.View}, which is the input to planning. The package performs no I/O.
  */
 @NullMarked
 package io.selvedge.replication.trust;

@@ -33,7 +33,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What leads to what on a node: node 1, whose Community has other members now and then. */
+/**
+ * Tests the effects that each input produces on node 1, while the membership of its Community changes.
+ */
 class NodeCoreTest {
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final Duration INTERVAL = Duration.ofSeconds(30);
@@ -117,7 +119,9 @@ class NodeCoreTest {
                 .containsExactly(new NodeEffect.LookAfter(SECOND));
     }
 
-    /** A daemon that does not start is no reason to leave the other's tunnels alone. */
+    /**
+     * If one IKE daemon fails to start, the tunnels of the other daemon must still be managed.
+     */
     @Test
     void whatServesIsUsedWhileAPartFails() {
         core.on(new NodeInput.Believed(pair));
@@ -132,7 +136,9 @@ class NodeCoreTest {
                 .containsExactly(new NodeEffect.LookAfter(INTERVAL));
     }
 
-    /** Half of another plan may stand, and nobody else did that. */
+    /**
+     * The failed plan may be partly applied, so a difference was not caused by another program.
+     */
     @Test
     void afterAnotherPlanFailedADifferenceIsNoDrift() {
         hold(pair);
@@ -273,7 +279,9 @@ class NodeCoreTest {
         return Fabrics.plan(1, view);
     }
 
-    /** A look at the paths that found node 2, and nobody else, in a state. */
+    /**
+     * Returns a path observation that contains only node 2, in the given state.
+     */
     private static NodeInput seen(Plan plan, PeerPath.State state) {
         var way = state == PeerPath.State.UP ? PeerPath.Way.RELAY : PeerPath.Way.NONE;
         var path =

@@ -19,7 +19,9 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Plans that ask the same of the machine, for other reasons. */
+/**
+ * Tests the scheduling of plans that require the same host state and differ only in their reasons.
+ */
 class ReconcileSchedulerTest {
     private static final Duration INTERVAL = Duration.ofSeconds(30);
     private final List<NodeEffect> effects = new ArrayList<>();

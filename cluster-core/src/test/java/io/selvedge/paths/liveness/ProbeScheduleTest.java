@@ -20,12 +20,16 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Of two ends, one probes an idle tunnel: the other pays nothing until it has to doubt. */
+/**
+ * Tests that only one end probes an idle tunnel. The other end sends no probes until it suspects a failure.
+ */
 class ProbeScheduleTest {
     private static final IpAddress FIRST = Fabrics.fabricAddress(1);
     private static final IpAddress SECOND = Fabrics.fabricAddress(2);
 
-    /** Between two probes of the other end. */
+    /**
+     * The interval between two probes of the other end, in milliseconds.
+     */
     private static final long PAUSE = 2_250;
 
     private final ProbeSchedule asking = new ProbeSchedule();
@@ -71,7 +75,9 @@ class ProbeScheduleTest {
         return asking.step(plan(self), tunnel(self, in, out), carrying, now);
     }
 
-    /** Node 1 is behind NAT, so it initiates. */
+    /**
+     * Returns the plan of a node. Node 1 is behind NAT, so it is the initiator.
+     */
     private static Plan plan(int self) {
         return Fabrics.plan(
                 self,

@@ -105,7 +105,7 @@ class ConnectorFailoverTest {
         var count = new AtomicInteger();
         forward(edge, 600_000, other.and(_ -> count.incrementAndGet() % 3 != 0));
         assertThat(edge.done())
-                .as("though the other loses some")
+                .as("although the other connector loses some probes")
                 .noneMatch(PathAction.Widen.class::isInstance)
                 .filteredOn(PathAction.Terminate.class::isInstance)
                 .hasSize(1);
@@ -296,7 +296,7 @@ class ConnectorFailoverTest {
         all(edges, 1_000, second);
         assertThat(edges).allMatch(edge -> second.test(edge.takes()));
         assertThat(edges.stream().flatMap(edge -> edge.done().stream()))
-                .as("asked of the one that is left")
+                .as("actions that involve the remaining connector")
                 .allMatch(action -> !second.test(action.peer()));
 
         for (int i = 0; i < 25; i++) {
@@ -328,7 +328,7 @@ class ConnectorFailoverTest {
 
         logic.step(held, seen.apply(1), 0);
         assertThat(logic.step(left, seen.apply(2), 3_000).actions())
-                .as("a word from before the tunnel")
+                .as("the record may be older than the tunnel")
                 .noneMatch(PathAction.Terminate.class::isInstance);
         logic.step(held, seen.apply(3), ConnectorHandover.YOUNG_MILLIS);
         assertThat(logic.step(left, seen.apply(4), ConnectorHandover.YOUNG_MILLIS + 1).actions())
@@ -338,7 +338,7 @@ class ConnectorFailoverTest {
         assertThat(logic.step(left, nothing, 20_000).routes().keySet())
                 .anyMatch(route -> route.startsWith("path " + Fabrics.pods(1)));
         assertThat(logic.step(held, nothing, 21_000).routes())
-                .as("or two would pass it to each other for ever")
+                .as("otherwise two connectors would forward packets in a loop")
                 .isEmpty();
     }
 
@@ -365,10 +365,10 @@ class ConnectorFailoverTest {
 
         assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 5, true)))).isEmpty();
         assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 5, true))))
-                .as("its JVM may restart")
+                .as("the edge's JVM may be restarting")
                 .isEmpty();
         assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 6, true), back)))
-                .as("pods talk by it")
+                .as("pod traffic still uses the old IKE SA")
                 .isEmpty();
         assertThat(ended.apply(seen(plan, fromEdge(plan, 1, 6, true), back))).containsExactly(1L);
     }
@@ -377,7 +377,9 @@ class ConnectorFailoverTest {
         return new ObservedPaths(List.of(associations), List.of(), new TreeSet<>()).adoptedBy(plan);
     }
 
-    /** As the connector of a plan sees it, with a second child or without. */
+    /**
+     * Returns the connector's IKE SA with edge 1, with or without the transit CHILD_SA.
+     */
     private static IkeSa fromEdge(Plan plan, long id, long packets, boolean isWide) {
         var connection =
                 Objects.requireNonNull(

@@ -32,7 +32,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Sixteen edges, and two connectors that share their tunnels out (Q3). */
+/**
+ * Tests two connectors that distribute the tunnels of sixteen edges across their IKE worker daemons.
+ */
 class IkeWorkersTest {
     private static final int OTHER_CONNECTOR = 17;
 
@@ -53,7 +55,7 @@ class IkeWorkersTest {
                     .containsExactly(connection(plan(node, true), 0).remotePort());
         }
         assertThat(IkeWorker.ALL)
-                .as("two edges and the key")
+                .as("two edge connections and the key")
                 .allMatch(each -> each.share(connector).size() == 3);
     }
 
@@ -74,7 +76,7 @@ class IkeWorkersTest {
                 .containsOnly(worker.device());
         assertThat(devices(tunnel(1, true), tunnel(60, true).in(worker))).containsOnly("ipsec0");
         assertThat(devices(tunnel(0, false).in(worker)))
-                .as("to its pods, and to itself")
+                .as("the routes to the edge's pods and to its fabric address")
                 .containsExactly("ipsec0", worker.device());
     }
 
@@ -97,7 +99,7 @@ class IkeWorkersTest {
     void anEdgeWhoseWorkerAloneIsSilentGoesToTheMainDaemonAndReturns() {
         assertThat(ports(20, _ -> false)).containsExactly(worker.port());
         assertThat(ports(4, port -> port != worker.port()))
-                .as("a connector starts")
+                .as("a connector is starting")
                 .containsExactly(worker.port());
         assertThat(ports(20, _ -> true)).containsExactly(worker.port());
         assertThat(ports(200, port -> port != worker.port())).containsExactly(worker.port(), 500);
@@ -147,7 +149,9 @@ class IkeWorkersTest {
                 .anyMatch(each -> each.cause().contains("its peer's daemon answers"));
     }
 
-    /** Where the edge begins its tunnel, in so many seconds in which none stands. */
+    /**
+     * Runs for the given number of seconds without any tunnel, and returns the sequence of remote ports that the edge connects to.
+     */
     private List<Integer> ports(int seconds, IntPredicate answering) {
         var ports = new ArrayList<Integer>();
         for (long end = now + seconds * 1_000L; now < end; now += 1_000) {
@@ -178,7 +182,9 @@ class IkeWorkersTest {
                 .adoptedBy(connector);
     }
 
-    /** The connector's end of the edge's. */
+    /**
+     * Returns the connector's end of the edge's tunnel, with the given age in seconds.
+     */
     private IkeSa tunnel(int seconds, boolean withTransit) {
         var connection = connection(connector, 1);
         var children =

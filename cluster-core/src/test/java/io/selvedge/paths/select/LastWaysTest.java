@@ -33,8 +33,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * An edge that has lost its connectors, 0 and 4, or an uplink. Edge 2 is its peer, and edge 3
- * relays.
+ * Tests the fallback paths of an edge that has lost an uplink or both connectors (nodes 0 and 4). Edge 2 is its peer, and edge 3 is a relay.
  */
 class LastWaysTest {
     private static final Uplink WIFI = new Uplink("wlan0", IpAddress.parse("192.0.2.2"), null);
@@ -87,7 +86,7 @@ class LastWaysTest {
 
         var anew = association(0, IkeSa.State.CONNECTING, List.of());
         var _ = logic.step(plan, seen(Stream.of(anew, standing(3, true))), now);
-        assertThat(relay()).as("the dead tunnel is begun anew").isEqualTo(peer(3).name());
+        assertThat(relay()).as("the failed tunnel is being initiated again").isEqualTo(peer(3).name());
 
         var _ = play(List.of(0, 3), List.of(0, 3));
         assertThat(relay()).isEqualTo(peer(0).name());
@@ -118,7 +117,9 @@ class LastWaysTest {
         assertThat(steps.errands().uplinks()).containsOnly(WIFI.address());
     }
 
-    /** Three seconds of probes. */
+    /**
+     * Simulates three seconds of probes and returns the resulting actions.
+     */
     private List<PathAction> play(List<Integer> standing, List<Integer> answering) {
         var actions = new ArrayList<PathAction>();
         for (long end = now + 3_000; now < end; now += 100) {

@@ -38,12 +38,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What the path logic wants done, event by event (N3, N4). */
+/**
+ * Tests the routes and IKE actions that the path logic produces for each event.
+ */
 class PathLogicTest {
     private static final IpAddress RELAY = Fabrics.fabricAddress(0);
     private static final IpAddress PEER = Fabrics.fabricAddress(2);
 
-    /** Node 1 is behind NAT, node 2 is public: node 1 initiates to both. */
+    /**
+     * Node 1 is behind NAT and node 2 is public, so node 1 initiates the tunnels to both node 2 and the connector.
+     */
     private static final View VIEW =
             Fabrics.view(
                     Fabrics.of(
@@ -115,7 +119,9 @@ class PathLogicTest {
         assertThat(way()).isEqualTo(Way.DIRECT);
     }
 
-    /** The daemon's own table may be flushed, and the rule to it deleted. */
+    /**
+     * The daemon's own routing table may be flushed, or the rule that selects it may be deleted.
+     */
     @Test
     void packetsToTheConnectorGoByARouteOfOursWhileItsTunnelStands() {
         var toConnector = peer(0).routes().stream().map(IpResource::key).toList();
@@ -125,7 +131,9 @@ class PathLogicTest {
         assertThat(cutOff.routes().keySet()).doesNotContainAnyElementsOf(toConnector);
     }
 
-    /** An intent changed, and one end has heard of it: the tunnel is how the other will. */
+    /**
+     * The intent has changed and only one end has received the change. The other end needs the tunnel to receive it.
+     */
     @Test
     void aPeerWhosePlanIsAnotherIsReachedByWhatBothWant() {
         var former = other(1, "node0-" + keys(0) + "0123456789abcdef");
@@ -168,7 +176,9 @@ class PathLogicTest {
         return Objects.requireNonNull(logic.paths().get("node" + peer));
     }
 
-    /** Else nobody could find out that it carries. */
+    /**
+     * Without the probe route, the tunnel could never be verified.
+     */
     @Test
     void aDirectTunnelIsProbedAsSoonAsItStands() {
         var probed =
@@ -220,7 +230,7 @@ class PathLogicTest {
         var steps = relayAnswers(ProbeLog.MISSES);
         assertThat(steps.left()).containsOnlyKeys("node2");
         assertThat(toPeers(steps)).isEmpty();
-        assertThat(steps.actions()).as("the tunnel stays").isEmpty();
+        assertThat(steps.actions()).as("the tunnel stays established").isEmpty();
         assertThat(way()).isEqualTo(Way.RELAY);
     }
 
@@ -251,20 +261,20 @@ class PathLogicTest {
     @Test
     void anAnswerIsNewsOnlyWhileItMayChangeAPath() {
         step(direct, none(), 0);
-        assertThat(logic.isNews(plan, PEER, 0)).as("it proves the path").isTrue();
+        assertThat(logic.isNews(plan, PEER, 0)).as("the reply verifies the path").isTrue();
         probes.answered(PEER, 100);
         probes.answered(PEER, 300);
         step(direct, none(), 300);
-        assertThat(logic.isNews(plan, PEER, 500)).as("the path carries").isFalse();
+        assertThat(logic.isNews(plan, PEER, 500)).as("the path is already healthy").isFalse();
 
         for (int i = 0; i < ProbeLog.MISSES; i++) {
             probes.answered(RELAY, 600 + i);
             assertThat(logic.isNews(plan, RELAY, 600 + i))
-                    .as("answer %d of the relay beside a silent peer", i)
+                    .as("reply %d from the relay while the peer is unresponsive", i)
                     .isEqualTo(i >= PathLogic.LATE);
         }
         probes.answered(PEER, 700);
-        assertThat(logic.isNews(plan, RELAY, 700)).as("all answer").isFalse();
+        assertThat(logic.isNews(plan, RELAY, 700)).as("the relay and the peer both respond").isFalse();
     }
 
     @Test
@@ -320,11 +330,11 @@ class PathLogicTest {
         var silent = List.of(old, up(4, connection(2), 0));
         var heard = List.of(old, up(4, connection(2), 1));
         assertThat(actions(relay, List.of(old), 0)).singleElement().isInstanceOf(Initiate.class);
-        assertThat(actions(relay, silent, 100)).as("it stands at this end").isEmpty();
+        assertThat(actions(relay, silent, 100)).as("the new SA is established only at this end").isEmpty();
         probes.answered(PEER, 200);
         probes.answered(PEER, 400);
-        assertThat(actions(relay, silent, 400)).as("answered by the other").isEmpty();
-        assertThat(actions(relay, heard, 2_000)).as("no longer answered").isEmpty();
+        assertThat(actions(relay, silent, 400)).as("the replies came through the old SA").isEmpty();
+        assertThat(actions(relay, heard, 2_000)).as("the replies are too old").isEmpty();
         probes.answered(PEER, 2_200);
         assertEnds(actions(relay, heard, 2_200), 3);
     }
@@ -356,9 +366,9 @@ class PathLogicTest {
         var first = new TreeSet<>(List.of(routes().first()));
         assertThat(routes()).hasSizeGreaterThan(1);
         assertThat(toPeers(step(List.of(former(3)), first, 0))).containsOnlyKeys(first);
-        assertThat(way()).as("the rest goes by relay").isEqualTo(Way.RELAY);
+        assertThat(way()).as("the remaining prefixes use the relay").isEqualTo(Way.RELAY);
         logic.step(plan, new ObservedPaths(List.of(), List.of(former(3)), first), 100);
-        assertThat(way()).as("there is no relay").isEqualTo(Way.DIRECT);
+        assertThat(way()).as("no relay is available").isEqualTo(Way.DIRECT);
     }
 
     @Test
@@ -373,7 +383,9 @@ class PathLogicTest {
                         Terminate.class, end -> assertThat(end.association()).isEqualTo(3));
     }
 
-    /** As after an intent that was taken back at once: the peer sends by what hides it. */
+    /**
+     * This happens when an intent change is reverted immediately. The peer sends through the newer SA, which shadows the planned SA.
+     */
     @Test
     void whatIsPlannedAgainIsBegunAnewBeforeWhatHidesItEnds() {
         assertEnds(actions(relay, List.of(up(2, connection(2), 0), former(3)), 0), 2);
@@ -387,14 +399,18 @@ class PathLogicTest {
         assertEnds(actions(relay, anew, 500), 3);
     }
 
-    /** It was begun for a plan of before, and an answer came when what is planned stood already. */
+    /**
+     * The SA was initiated for an earlier plan, and its response arrived after the planned SA had been established.
+     */
     @Test
     void whatIsBegunFirstMayHideWhatStandsFirst() {
         var late = with(former(1), 9);
         assertEnds(actions(relay, List.of(late, up(2, connection(2), 0)), 0), 2);
     }
 
-    /** A backbone's, begun before the Community was known, and answered late. */
+    /**
+     * The shadowing SA is a backbone tunnel that was initiated before the Community was known, and whose response arrived late.
+     */
     @Test
     void whatIsHiddenInPartStaysForTheRestGoesByIt() {
         var nodes = part(1, connection(2)).children().getFirst().remote();
@@ -423,7 +439,7 @@ class PathLogicTest {
         var both = List.of(late, up(2, connection(2)));
         var probed = new IpResource.ProbeRoute(PEER, "ipsec1", Fabrics.fabricAddress(1)).key();
         assertThat(step(both, none(), 0).routes()).doesNotContainKey(probed);
-        assertThat(step(both, routes(), 0).routes()).as("a path that carries").containsKey(probed);
+        assertThat(step(both, routes(), 0).routes()).as("a path that is already in use").containsKey(probed);
         assertEnds(actions(relay, both, OrphanSaCleaner.AGREEMENT_MILLIS), 1);
         assertThat(step(direct, none(), 3_100).routes()).containsKey(probed);
     }
@@ -444,7 +460,9 @@ class PathLogicTest {
                 List.of(other));
     }
 
-    /** The peer may hold no end of it, or would have begun anew what it hides. */
+    /**
+     * The peer may have no matching SA. Otherwise it would have initiated the shadowed connection again.
+     */
     @Test
     void whoDoesNotInitiateEndsWhatHidesThePlannedOneLater() {
         var peers = Fabrics.plan(2, VIEW);
@@ -461,7 +479,7 @@ class PathLogicTest {
         var first = logic.step(peers, seen, 0);
         assertThat(ends(first)).isEmpty();
         assertThat(first.actions())
-                .as("the peer is led away first")
+                .as("the peer's traffic is moved to the planned SA first")
                 .anyMatch(
                         action -> action instanceof PathAction.Prefer keys && keys.child() == 103);
         assertThat(logic.step(peers, seen, 1_000).actions())
@@ -510,7 +528,9 @@ class PathLogicTest {
         return steps;
     }
 
-    /** Without the routes to the connector, which stand as long as its tunnel does. */
+    /**
+     * Returns the routes to peers, without the probe routes and without the routes to the connector, which exist as long as its tunnel does.
+     */
     private SortedMap<String, Planned<IpResource>> toPeers(PathDecision steps) {
         var routes = new TreeMap<>(steps.routes());
         peer(0).routes().forEach(route -> routes.remove(route.key()));
@@ -548,7 +568,9 @@ class PathLogicTest {
         return association(id, connection.name(), connection, connection.remoteSelectors(), in);
     }
 
-    /** Its peer's plan is another: nothing but what is between the nodes themselves passes. */
+    /**
+     * Returns an IKE SA with a peer whose plan differs. The SA covers only the fabric addresses of the nodes.
+     */
     private static IkeSa part(long id, Connection connection) {
         var nodes = new TreeSet<Cidr>();
         connection.remoteSelectors().stream()
@@ -557,7 +579,9 @@ class PathLogicTest {
         return association(id, connection.name(), connection, nodes, 1);
     }
 
-    /** Of a connection with node 2 that was planned before. */
+    /**
+     * Returns an IKE SA with node 2 that belongs to a previously planned connection.
+     */
     private IkeSa former(long id) {
         return other(id, "node2-" + keys(2) + "0123456789abcdef");
     }
@@ -567,7 +591,9 @@ class PathLogicTest {
         return association(id, connection, like, like.remoteSelectors(), 90);
     }
 
-    /** The part of a connection's name that both keys give. */
+    /**
+     * Returns the part of a connection name that is derived from the two keys.
+     */
     private String keys(int node) {
         var name = connection(node).name();
         return name.substring("node0-".length(), "node0-".length() + 8);
@@ -580,7 +606,7 @@ class PathLogicTest {
         return new IkeSa(
                 id,
                 connection,
-                "whoever",
+                "any-peer",
                 IkeSa.State.ESTABLISHED,
                 true,
                 IpAddress.parse("192.168.50.2"),

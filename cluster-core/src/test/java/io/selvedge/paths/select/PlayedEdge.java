@@ -27,11 +27,15 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The path logic of an edge over a daemon that does at once what connectors let it. */
+/**
+ * Runs the path logic of an edge against a fake IKE daemon, which completes each action immediately if the connector is up.
+ */
 final class PlayedEdge {
     static final long STEP = 80;
 
-    /** Until a probe counts as missed. */
+    /**
+     * The time in milliseconds after which an unanswered probe is reported as missed.
+     */
     private static final long TIMEOUT = 500;
 
     private final PathLogic logic = new PathLogic(new ProbeLog());
@@ -47,10 +51,9 @@ final class PlayedEdge {
     }
 
     /**
-     * One round of probes, and a look where the shell would take one.
-     *
-     * @param up whether a connector, by its name, takes part in exchanges
-     * @param answers whether it answers this probe
+     * Runs one round of probes, and then runs the path logic if the real actor would.
+     * @param up returns whether the named connector takes part in IKE exchanges
+     * @param answers returns whether the named connector answers this probe
      */
     void step(long now, Predicate<String> up, Predicate<String> answers) {
         boolean due = last == null || now % (12 * STEP) == 0;
@@ -86,7 +89,9 @@ final class PlayedEdge {
         }
     }
 
-    /** One round of probes as pods' packets go. */
+    /**
+     * Runs one round of probes that follow the path of pod traffic.
+     */
     void probePods(long now, Predicate<String> forwards) {
         plan.peers()
                 .values()
@@ -146,7 +151,9 @@ final class PlayedEdge {
                         children));
     }
 
-    /** The connector whose child would take a packet. */
+    /**
+     * Returns the name of the connector whose transit CHILD_SA would receive a packet, or {@code "none"}.
+     */
     String takes() {
         return standing.values().stream()
                 .filter(each -> each.children().size() == 2)
@@ -168,7 +175,9 @@ final class PlayedEdge {
         return Objects.requireNonNull(last).said();
     }
 
-    /** What was done since this was last asked. */
+    /**
+     * Returns the actions performed since the previous call.
+     */
     List<PathAction> done() {
         var all = List.copyOf(done);
         done.clear();

@@ -26,11 +26,15 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** A tunnel that only one end still holds, and one whose way is cut, look alike at first (N3). */
+/**
+ * Tests that an IKE SA which the peer has lost is distinguished from a network outage. At first, both have the same symptoms.
+ */
 class StaleSaDetectorTest {
     private static final IkeProbe DOOR = new IkeProbe(IpAddress.parse("10.99.2.2"), 4500);
 
-    /** Node 1 has nothing but its tunnel to the connector. */
+    /**
+     * The plan of node 1, whose only tunnel is to the connector.
+     */
     private final Plan plan =
             Fabrics.plan(
                     1,
@@ -140,10 +144,12 @@ class StaleSaDetectorTest {
             var observed = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
             looks += logic.step(plan, observed, now).doubtful() ? 1 : 0;
         }
-        assertThat(looks).as("one in about eight seconds").isBetween(6, 8);
+        assertThat(looks).as("about one check every eight seconds").isBetween(6, 8);
     }
 
-    /** A second in which four packets go out. */
+    /**
+     * Advances the time by one second, in which four packets are sent.
+     */
     private PathDecision second(long in) {
         now += 1_000;
         out += 4;

@@ -37,7 +37,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Two edges behind a NAT each, and what is between an edge and its connectors. */
+/**
+ * Tests NAT traversal between two edges that are each behind a NAT, and the TCP fallback between an edge and its connectors.
+ */
 class TraversalTest {
     private static final IpAddress OUTSIDE = IpAddress.parse("198.51.100.7");
     private static final NatMapping KEPT = new NatMapping(OUTSIDE, 4500, false);
@@ -91,7 +93,9 @@ class TraversalTest {
                 state == IkeSa.State.ESTABLISHED ? List.of(child) : List.of());
     }
 
-    /** With tunnels to the connector and to the public edge. */
+    /**
+     * Returns observed paths with established tunnels to the connector and the public edge, plus the given IKE SAs.
+     */
     private static ObservedPaths seen(Plan plan, IkeSa... more) {
         return new ObservedPaths(
                 List.of(association(plan, 0, IkeSa.State.ESTABLISHED)),
@@ -123,7 +127,7 @@ class TraversalTest {
                                                 CHANGED),
                                         1)
                                 .connection())
-                .as("a mapping into the fabric")
+                .as("the mapped address is inside the fabric")
                 .isNull();
     }
 
@@ -192,8 +196,8 @@ class TraversalTest {
                         1, Fabrics.view(Fabrics.withConnector(2, Fabrics.of(shapes, Map.of()))));
         var door = new IkeProbe(OverTcp.door(peer(plan, 0)), OverTcp.PORT);
 
-        assertThat(knocked(plan, 0, _ -> false).blocked()).as("nothing answers").isEmpty();
-        assertThat(knocked(plan, 10_000, _ -> true).blocked()).as("both answer").isEmpty();
+        assertThat(knocked(plan, 0, _ -> false).blocked()).as("neither UDP nor TCP responds").isEmpty();
+        assertThat(knocked(plan, 10_000, _ -> true).blocked()).as("both UDP and TCP respond").isEmpty();
         var steps = knocked(plan, 20_000, knock -> knock.equals(door) || knock.port() == 500);
         assertThat(steps.blocked()).containsExactly(subject(0));
         assertThat(steps.errands().doors())
@@ -226,7 +230,9 @@ class TraversalTest {
         assertThat(logic.step(plan, nothing, 9_600).blocked()).isEmpty();
     }
 
-    /** The last step of ten seconds without any tunnel. */
+    /**
+     * Runs ten seconds of IKE probes without any tunnel, and returns the last decision.
+     */
     private PathDecision knocked(Plan plan, long from, Predicate<IkeProbe> answers) {
         var nothing = new ObservedPaths(List.of(), List.of(), new TreeSet<>());
         for (long now = from; now < from + 9_000; now += 1_000) {

@@ -42,7 +42,9 @@ class UplinkSelectorTest {
                 });
     }
 
-    /** Rounds until it is chosen; one more than the most, if it is not. */
+    /**
+     * Runs rounds until the uplink is selected and returns their number, or {@code most + 1} if the uplink is never selected.
+     */
     private int until(Uplink uplink, int most) {
         int rounds = 0;
         while (!uplink.equals(watch.chosen()) && rounds++ < most) {

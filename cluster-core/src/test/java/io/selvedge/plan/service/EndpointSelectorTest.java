@@ -27,7 +27,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Which endpoints node 1 chooses (S2, S3, S4). */
+/**
+ * Tests which service endpoints node 1 selects.
+ */
 class EndpointSelectorTest {
     private static final Traits DRAINING = Traits.PLAIN.in(Condition.DRAINING);
 
@@ -103,7 +105,7 @@ class EndpointSelectorTest {
                                         hinted(0, "node0", "z0"))))
                 .startsWith("NODE_HINTS: 1.7;");
         assertThat(verdicts(till(hinted(2, "node2", "a"), hinted(0, "node0", "z0"))))
-                .as("none for this node")
+                .as("no hint for this node")
                 .startsWith("ZONE_HINTS: 2.7;");
         assertThat(
                         verdicts(
@@ -111,16 +113,16 @@ class EndpointSelectorTest {
                                         hinted(1, "node1", "a"),
                                         hinted(2, "", "a"),
                                         hinted(0, "node0", "z0"))))
-                .as("one lacks a node")
+                .as("one endpoint has no node hint")
                 .startsWith("ZONE_HINTS: 1.7 2.7;");
         assertThat(verdicts(till(hinted(2, "", "a"), pod(0))))
-                .as("one lacks a zone")
+                .as("one endpoint has no zone hint")
                 .isEqualTo("ALL: 0.7 2.7; ");
         assertThat(verdicts(till(hinted(17, "", "z17"), hinted(0, "", "z0"))))
-                .as("none for this zone")
+                .as("no hint for this zone")
                 .isEqualTo("ALL: 0.7 17.7; ");
         assertThat(verdicts(till(hinted(2, "", "z0"), hinted(0, "", "a"))))
-                .as("the hint counts, not the place")
+                .as("the hint decides, not the endpoint's location")
                 .startsWith("ZONE_HINTS: 0.7;");
         assertThat(
                         verdicts(
@@ -128,7 +130,7 @@ class EndpointSelectorTest {
                                         hinted(2, "", "a"),
                                         hinted(0, "", "z0"),
                                         pod(16, Traits.PLAIN.in(Condition.UNREADY)))))
-                .as("of the ready alone")
+                .as("only hints of ready endpoints apply")
                 .startsWith("ZONE_HINTS: 2.7;");
     }
 
@@ -143,7 +145,7 @@ class EndpointSelectorTest {
         assertThat(verdicts(service)).startsWith("SITE: 2.7;");
         plant.says(2, new PeerLatencies(new TreeMap<>(Map.of(node(1), 2))));
         assertThat(verdicts(service))
-                .as("by the other end's word, too")
+                .as("latency reported by the peer also applies")
                 .isEqualTo("ZONE: 16.7; 2.7 FAR");
     }
 
@@ -272,7 +274,9 @@ class EndpointSelectorTest {
         return ServedPlant.service("till", 5, List.of(steps), false, pods);
     }
 
-    /** The rule, the chosen, then the others: each by the end of its address. */
+    /**
+     * Formats the selection as the rule, the selected endpoints and the rejected endpoints. Each endpoint is shown by the last two octets of its address.
+     */
     private String verdicts(ServiceSpec service) {
         var choice = plant.planner(service).choices().getFirst().choice();
         var chosen = new StringJoiner(" ");

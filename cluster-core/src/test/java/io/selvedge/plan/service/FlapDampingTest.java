@@ -16,7 +16,9 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Hysteresis of health and distance (S2). */
+/**
+ * Tests the hysteresis of link health and of latency classes.
+ */
 class FlapDampingTest {
     private static final Subject PEER = Statements.node(2);
     private static final IpAddress ADDRESS = Statements.address(2);
@@ -27,11 +29,11 @@ class FlapDampingTest {
 
     @Test
     void aWayIsLeftAtOnceAndTrustedAgainAfterAWhile() {
-        assertThat(is(Health.UNKNOWN, 0)).as("at a start").isEqualTo(State.SOUND);
+        assertThat(is(Health.UNKNOWN, 0)).as("at startup").isEqualTo(State.SOUND);
         assertThat(is(Health.CARRIES, 1)).isEqualTo(State.SOUND);
         assertThat(is(Health.DEAD, 1)).isEqualTo(State.FALLEN);
         assertThat(is(Health.UNKNOWN, links.due(now) - now))
-                .as("no news is no good news")
+                .as("unknown health is not a recovery")
                 .isEqualTo(State.DEAD);
         assertThat(is(Health.CARRIES, 1)).isEqualTo(State.SHAKY);
         assertThat(is(Health.CARRIES, links.due(now) - now)).isEqualTo(State.SOUND);
@@ -60,7 +62,7 @@ class FlapDampingTest {
         assertThat(distance(1, 1, 1, 1, 1, 1, 1)).isEqualTo(3);
         now += 60_000;
         assertThat(distance(60, 135, 60, 60, 60, 60, 60, 135, 135, 135, 135, 135))
-                .as("at a border")
+                .as("at the boundary between two classes")
                 .isEqualTo(3);
         assertThat(distance(1, 1, 1, 1, 1)).isZero();
     }

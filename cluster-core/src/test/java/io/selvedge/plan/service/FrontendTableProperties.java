@@ -19,7 +19,9 @@ import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Changes add up to what planning all anew gives. */
+/**
+ * Tests that incremental changes to the frontend table produce the same result as a full rebuild.
+ */
 class FrontendTableProperties {
     @Property(tries = 60)
     void changesAddUpToTheWhole(@ForAll long seed) {

@@ -21,7 +21,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What node 1 says of its pods against the API (S3). */
+/**
+ * Tests the claims that node 1 publishes about its pods when they differ from the Kubernetes API.
+ */
 class LocalPodReporterTest {
     private static final ServiceSpec.Pod UNREADY =
             pod(1, ServiceSpec.Traits.PLAIN.in(Condition.UNREADY));
@@ -39,16 +41,16 @@ class LocalPodReporterTest {
         plant.has(till(pod(2)));
         assertThat(after(0)).as("a new pod").isEqualTo("till-1 7 RUNNING");
         plant.has(till(pod(2), UNREADY));
-        assertThat(after(60_000)).as("whose probe fails").isEqualTo("till-1 7 RUNNING");
+        assertThat(after(60_000)).as("the pod's readiness probe fails").isEqualTo("till-1 7 RUNNING");
         plant.has(till(pod(2), pod(1)));
         assertThat(after(1_000)).isEqualTo("till-1 7 RUNNING");
         var before = said;
         plant.has(till(pod(1)));
         after(1_000);
-        assertThat(said).as("another's pod is no reason to sign").isEqualTo(before);
+        assertThat(said).as("a change to another node's pod needs no new record").isEqualTo(before);
         plant.has(till(pod(2)));
         assertThat(after(60_000))
-                .as("taken out by its labels, which a runtime never hears of")
+                .as("the pod was removed by a label change, which the runtime does not see")
                 .isEqualTo("till-1 7 RUNNING");
         cutOff = true;
         assertThat(after(0) + after(60_000)).doesNotContain("READY");
@@ -78,20 +80,20 @@ class LocalPodReporterTest {
         cutOff = true;
         after(0);
         assertThat(after(LocalPodReporter.UNHEARD_MILLIS))
-                .as("before the API takes the node for dead")
+                .as("before the API marks the node as down")
                 .isEqualTo("till-1 7 READY");
         plant.has(till(UNREADY));
         assertThat(after(60_000)).isEqualTo("till-1 7 READY");
         truth = new LocalPodReporter(Statements.node(1), said, now);
-        assertThat(after(1_000)).as("over a restart").isEqualTo("till-1 7 READY");
+        assertThat(after(1_000)).as("after a restart").isEqualTo("till-1 7 READY");
 
         cutOff = false;
         plant.has(till(UNREADY, pod(2)));
-        assertThat(after(5_000)).as("the kubelet has yet to tell").isEqualTo("till-1 7 READY");
+        assertThat(after(5_000)).as("the kubelet has not reported yet").isEqualTo("till-1 7 READY");
         plant.has(till(pod(1), pod(2)));
         assertThat(after(5_000)).isEqualTo("till-1 7 RUNNING");
         plant.has(till(UNREADY, pod(2)));
-        assertThat(after(1_000)).as("from then on it is believed").isEqualTo("till-1 7 RUNNING");
+        assertThat(after(1_000)).as("the API is trusted again after it has agreed once").isEqualTo("till-1 7 RUNNING");
     }
 
     @Test
@@ -129,7 +131,7 @@ class LocalPodReporterTest {
         plant.has(till(pod(2)));
         cutOff = true;
         running =
-                Stream.of("till-2", "stranger")
+                Stream.of("till-2", "outsider")
                         .map(name ->
                                 new RunningPod(
                                         "shop",

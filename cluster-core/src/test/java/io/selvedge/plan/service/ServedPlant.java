@@ -29,8 +29,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What node 1 knows. Node 0 is the cloud; 2 shares its site, 16 its zone, 17 its region, and 18
- * nothing but its Community; 3 is on its site, and a stranger.
+ * The services, view and link states of node 1, for tests of endpoint selection.
+ * <p>Node 0 is the cloud node. Node 2 shares the site of node 1, node 16 its zone, node 17 its region, and node 18 only its Community. Node 3 is at the same site, but outside the Community.
  */
 public final class ServedPlant {
     static final String TILL = "shop/till";
@@ -101,7 +101,9 @@ public final class ServedPlant {
                                                 Statements.line(members)))));
     }
 
-    /** Has a node say something of itself. */
+    /**
+     * Publishes a record of a node about itself, replacing any earlier record of the same type.
+     */
     void says(int number, Payload payload) {
         var scope = Statements.scope(number);
         var held = new ArrayList<>(view.held(scope));
@@ -123,7 +125,9 @@ public final class ServedPlant {
         links.put(node(number), new PeerLink(state, distance, 0));
     }
 
-    /** The pod {@code till-N} on node N. */
+    /**
+     * Returns the pod {@code till-N} on node N.
+     */
     public static Pod pod(int number) {
         return pod(number, ServiceSpec.Traits.PLAIN);
     }

@@ -18,7 +18,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Neighbours that do not answer are asked ever more rarely. */
+/**
+ * Tests that unresponsive neighbours are polled less and less often.
+ */
 class BackOffTest {
     private static final Nearness NEAR = new Nearness("s1", RateClass.EDGE);
     private static final Bytes ANY = Bytes.of(new byte[16]);

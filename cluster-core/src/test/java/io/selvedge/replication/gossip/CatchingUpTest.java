@@ -19,15 +19,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * However much two differ, what they may send and cost each other leads to records, and not to ever
- * new beginnings.
+ * Tests that two nodes converge within their rate limits, however much their records differ, instead of restarting the comparison endlessly.
  */
 class CatchingUpTest {
     private static final Nearness HUB = new Nearness("s0", RateClass.AUTHORITY);
     private final Lone hub = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
     private int latest = 2;
 
-    /** An edge compares services on a few shelves, the others a scope for each node. */
+    /**
+     * An edge compares services in a few shards. The other rate classes compare one scope per node.
+     */
     @ParameterizedTest
     @CsvSource({
         "EDGE, 10000, 100, false, 10",
@@ -98,7 +99,9 @@ class CatchingUpTest {
         assertThat(differing(other)).isZero();
     }
 
-    /** So that no digest which they have made holds any more. */
+    /**
+     * Publishes a new record on both nodes, which invalidates the digests that they have computed.
+     */
     private void bothLearn(RateClass who, Lone other) {
         var news = records(who, 1, ++latest);
         hub.on(news);

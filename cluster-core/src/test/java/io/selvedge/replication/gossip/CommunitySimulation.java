@@ -19,7 +19,9 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A community of a hundred at ten sites, and two hubs, over a network that loses one in twenty. */
+/**
+ * Simulates a Community of 100 edges at ten sites and two cloud nodes, on a network with 5 % packet loss.
+ */
 @Tag("slow")
 class CommunitySimulation {
     private static final int MEMBERS = 100;

@@ -17,7 +17,9 @@ import java.util.Objects;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Whom a new record goes to at once. */
+/**
+ * Tests which neighbours receive an immediate push of a new record.
+ */
 class FanOutTest {
     private static final int SITES = FanOut.FEW / 5;
     private static final Subscriptions ONE = Subscriptions.of(List.of(Lone.FABRIC));
@@ -102,7 +104,9 @@ class FanOutTest {
         agreeOnNothing(edge, 2);
     }
 
-    /** With five neighbours at each site, and three hubs. */
+    /**
+     * Returns a node that has five neighbours at each site and three cloud nodes as neighbours.
+     */
     private Lone among(Subscriptions subscriptions, long seed) {
         return among(subscriptions, seed, SITES);
     }
@@ -122,7 +126,9 @@ class FanOutTest {
         return node;
     }
 
-    /** A neighbour that holds the same says so. */
+    /**
+     * Makes a neighbour confirm that it stores the same records as the node.
+     */
     private static void agreeOnNothing(Lone node, int peer) {
         for (var effect : node.tick()) {
             if (effect instanceof Gossip.Send(_, GossipMessage.Summary summary)) {

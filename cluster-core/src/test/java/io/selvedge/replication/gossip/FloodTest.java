@@ -38,9 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What a valid node can make a connector of ten thousand do by asking without end: as much as its
- * datagrams are let in, of one kind of message each. Work is counted here; {@code selvedge bench
- * flood} times it.
+ * Tests how much work an authorized node can cause on a connector of 10,000 nodes by sending one message type at the highest admitted rate. This test counts the work, and {@code selvedge bench flood} measures its duration.
  */
 class FloodTest {
     private static final Nearness HUB = new Nearness("s1", RateClass.AUTHORITY);
@@ -48,15 +46,21 @@ class FloodTest {
     private static final int NODES = 10_000;
     private static final int TICKS = 10;
 
-    /** What a sender's rate lets in of the smallest datagrams between two ticks. */
+    /**
+     * The number of minimum-size datagrams that the sender rate limit admits per tick.
+     */
     private static final int MESSAGES = 500;
 
-    /** Three times what the dearest takes; any that is answered without end takes a gigabyte. */
+    /**
+     * The allocation limit per tick in bytes: three times what the most expensive flood needs. Any flood that is answered without a limit allocates a gigabyte.
+     */
     private static final long ALLOCATED_A_TICK_MAX = 48 << 20;
 
     private final Lone hub = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
 
-    /** Those that make the connector go through all that it holds are heeded a few times a tick. */
+    /**
+     * A flood of one message type. Messages that make the connector scan all its records are processed only a few times per tick.
+     */
     record Flood(String kind, int heededATickMax, IntFunction<GossipMessage> message) {
         @Override
         public String toString() {
@@ -162,7 +166,9 @@ class FloodTest {
         }
     }
 
-    /** A connector with so many records of a datagram each, and an edge that keeps them. */
+    /**
+     * Returns a connector with the given number of datagram-sized records, and an edge neighbour that subscribes to them.
+     */
     private static Lone holding(int records) {
         var connector = new Lone(Subscriptions.ALL, GossipSettings.DEFAULT, 1);
         connector.on(
@@ -174,7 +180,9 @@ class FloodTest {
         return connector;
     }
 
-    /** Within a tick, to as many questions as an edge may ask while it catches up. */
+    /**
+     * Sends as many requests in one tick as an edge may send while catching up, and returns the number of push messages in response.
+     */
     private static int answers(Lone connector, GossipMessage question) {
         var effects = new ArrayList<>(connector.tick());
         for (int i = 0; i < FloodLimits.PEAK_SEND.tokens() / 2; i++) {
@@ -334,7 +342,9 @@ class FloodTest {
         assertThat(sent).isBetween(allowed * 9 / 10, allowed + 1);
     }
 
-    /** Returns how many of the messages were looked at. */
+    /**
+     * Sends the flood for one tick and returns the number of messages that were processed.
+     */
     private int send(Flood flood, int tick) {
         hub.tick();
         int heeded = 0;

@@ -17,7 +17,9 @@ import java.util.ArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What the index of an edge in a community of a hundred takes of the heap, bodies on disk. */
+/**
+ * Measures the heap used by the record index of an edge in a Community of 100 nodes, with the record bodies on disk.
+ */
 @Tag("slow")
 class FootprintTest {
     private static final int SETS = 500;
@@ -28,7 +30,7 @@ class FootprintTest {
 
     @Test
     void tenThousandEdgesFitInTwoGigabytes() {
-        settled(); // classes are loaded, and no part of the difference
+        settled(); // Load the classes first, so that they are not measured.
         var sets = new ArrayList<RecordSet>();
         long before = used();
         for (int i = 0; i < SETS; i++) {
@@ -36,11 +38,13 @@ class FootprintTest {
         }
         long each = (used() - before) / SETS;
 
-        assertThat(each).as("bytes of a set").isBetween(10_000L, BYTES_MAX);
+        assertThat(each).as("bytes per record set").isBetween(10_000L, BYTES_MAX);
         assertThat(sets).allMatch(set -> set.size() == RECORDS);
     }
 
-    /** The digests of all scopes are known, as they are after a first summary. */
+    /**
+     * Returns a record set with all scope digests cached, as they are after the first summary.
+     */
     private static RecordSet settled() {
         var set = new RecordSet((Bytes _) -> null);
         for (int i = 0; i < RECORDS; i++) {
@@ -51,7 +55,9 @@ class FootprintTest {
         return set;
     }
 
-    /** Nothing in it is shared with another record. */
+    /**
+     * Returns a record that shares no objects with other records.
+     */
     private static SignedRecord record(int number) {
         var node = Lone.peer(number % SCOPES);
         var header =

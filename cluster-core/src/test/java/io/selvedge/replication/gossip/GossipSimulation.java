@@ -21,7 +21,9 @@ import java.util.TreeSet;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Gossip over a bad network; then the network gets well, and all must agree. */
+/**
+ * Simulates gossip on a faulty network, and checks that all nodes converge after the faults stop.
+ */
 class GossipSimulation {
     private static final Duration HEALED_MAX = Duration.ofSeconds(60);
 
@@ -67,7 +69,9 @@ class GossipSimulation {
         }
     }
 
-    /** Something is published, cut, linked, equivocated or subscribed to. */
+    /**
+     * Publishes random records, sometimes with an equivocation, and connects or disconnects a random pair of nodes.
+     */
     private static void disturb(GossipWorld world, Random random, int version) {
         for (int i = 0; i < 3; i++) {
             var node = any(world, random);

@@ -212,7 +212,7 @@ class GossipTest {
     void aStrangersQuestionsAreNotAnswered() {
         var a = world.add(Subscriptions.ALL);
         a.publish(record(a, FABRIC, 1));
-        var stranger = new Subject("beijing", "stranger");
+        var stranger = new Subject("beijing", "outsider");
 
         a.on(
                 new Gossip.Received(

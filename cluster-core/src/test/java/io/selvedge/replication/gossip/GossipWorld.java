@@ -32,8 +32,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Nodes that gossip over a network which may lose, double and reorder, in a time of their own: one
- * seed, one run. Watches on every datagram what must hold whatever happens.
+ * Simulates gossiping nodes on a network that can drop, duplicate and reorder datagrams. Time is simulated, and the seed determines the run. Every datagram is checked against the size limit and the receiver's subscriptions.
  */
 final class GossipWorld {
     private static final Duration TICK = GossipSettings.DEFAULT.tick();
@@ -57,7 +56,9 @@ final class GossipWorld {
         random = new Random(seed);
     }
 
-    /** A node, and whom it reaches. */
+    /**
+     * A simulated node and the set of nodes that it can reach.
+     */
     final class Node {
         final Subject id;
         final RecordSigner signer;
@@ -91,7 +92,9 @@ final class GossipWorld {
             on(new Gossip.Subscribed(wanted));
         }
 
-        /** Tells whom it reaches now. */
+        /**
+         * Notifies the gossip protocol of the node's current neighbours.
+         */
         void meet() {
             var live = new TreeMap<Subject, Gossip.Nearness>();
             for (var node : nodes) {
@@ -120,7 +123,9 @@ final class GossipWorld {
             }
         }
 
-        /** The record is no more to be read, and nobody has noticed yet. */
+        /**
+         * Makes the record unreadable on disk, without the node noticing yet.
+         */
         void rot(SignedRecord record) {
             disk.remove(record.hash());
         }
@@ -157,7 +162,9 @@ final class GossipWorld {
         b.meet();
     }
 
-    /** As {@link #link}, but they are still to be told. */
+    /**
+     * Connects two nodes like {@link #link}, but does not notify them yet.
+     */
     void reach(Node a, Node b) {
         a.reached.add(b.id);
         b.reached.add(a.id);
@@ -170,12 +177,16 @@ final class GossipWorld {
         b.meet();
     }
 
-    /** Whether every datagram is lost. */
+    /**
+     * Sets whether all datagrams are dropped.
+     */
     void cut(boolean on) {
         cut = on;
     }
 
-    /** The share of datagrams that are lost, whatever else happens. */
+    /**
+     * Sets the fraction of datagrams that are dropped, in addition to any other faults.
+     */
     void lose(double share) {
         loss = share;
     }
@@ -194,7 +205,9 @@ final class GossipWorld {
         now = end;
     }
 
-    /** Every scope is the same with all nodes that keep it. */
+    /**
+     * Returns whether each scope has the same records on all nodes that subscribe to it.
+     */
     boolean converged() {
         var scopes = new TreeSet<Scope>();
         nodes.forEach(node -> scopes.addAll(node.gossip.records().scopes()));

@@ -27,7 +27,9 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** One node among neighbours that a test speaks for; its clock goes by ticks. */
+/**
+ * A single gossip node whose neighbours are simulated by the test. Its clock advances only with ticks.
+ */
 final class Lone {
     static final Scope FABRIC = new Scope.Fabric();
 
@@ -53,7 +55,9 @@ final class Lone {
         return new RecordKey(Bytes.of(ByteBuffer.allocate(32).putInt(number).array()));
     }
 
-    /** A record without signature. */
+    /**
+     * Returns a record with an all-zero signature in the fabric scope.
+     */
     static SignedRecord record(int writer, String subject, int version, RecordType type, int size) {
         return record(FABRIC, writer, new Subject("beijing", subject), version, type, size);
     }
@@ -96,7 +100,9 @@ final class Lone {
         return on(new Gossip.Neighbours("s0", tier, live));
     }
 
-    /** A neighbour that keeps the scope of all records here. */
+    /**
+     * Adds a neighbour that subscribes to the fabric scope, or to all scopes if it is a connector or authority.
+     */
     void meetKeeper(int number, Nearness nearness) {
         meet(number, nearness);
         receive(

@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What of a record set stays on the heap. */
+/**
+ * Tests which parts of a record set stay on the heap and which are read from disk.
+ */
 class RecordIndexTest {
     private final Map<Bytes, SignedRecord> disk = new HashMap<>();
     private final List<Bytes> read = new ArrayList<>();

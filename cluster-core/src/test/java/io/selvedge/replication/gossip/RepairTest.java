@@ -21,7 +21,9 @@ import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
-/** What it costs to find one difference among much that is equal. */
+/**
+ * Tests the number of messages and bytes that anti-entropy needs to find one difference among many equal records.
+ */
 class RepairTest {
     private static final Scope LINE = new Scope.OfCommunity("line");
 
@@ -122,7 +124,9 @@ class RepairTest {
         assertThat(edge.gossip.records().size()).isEqualTo(1);
     }
 
-    /** Links them while they hold the same, and gives one a record while they do not hear. */
+    /**
+     * Links two nodes that store the same records, publishes a record on one of them during a partition, and asserts that they converge afterwards.
+     */
     private void repairs(GossipWorld.Node a, GossipWorld.Node b, SignedRecord record) {
         world.link(a, b);
         world.run(Duration.ofSeconds(5));

@@ -12,7 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A node without news asks other edges more rarely, until there are some. */
+/**
+ * Tests that an idle node polls other edges less often until it receives a new record.
+ */
 class RestTest {
     private static final int TICKS = 32;
 
@@ -39,7 +41,9 @@ class RestTest {
         assertThat(askedIn(TICKS)).hasSize(TICKS / 2);
     }
 
-    /** Each agrees. */
+    /**
+     * Runs the given number of ticks and returns the polled neighbours. Each neighbour replies that it is in sync.
+     */
     private List<Subject> askedIn(int ticks) {
         var asked = new ArrayList<Subject>();
         for (int i = 0; i < ticks; i++) {

@@ -29,7 +29,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Records rot on the disk of a node that runs: a fault, and no deletion (P5, I3). */
+/**
+ * Tests that a record which becomes corrupt on the disk of a running node is treated as a fault, not as a deletion.
+ */
 class RotTest {
     private static final Signer ROOT = TestKeys.signer(100);
     private static final Signer EDGE = TestKeys.signer(2);

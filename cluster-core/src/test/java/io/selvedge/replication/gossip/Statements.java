@@ -26,8 +26,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Statements as if verified, for tests of what is believed: nodes by number (0 is the connector),
- * under a root, two authorities and two site authorities.
+ * Builds unsigned records that are treated as verified, for tests of the trust rules. Nodes are identified by number, and node 0 is the connector. There are keys for a root, two authorities and two site authorities.
  */
 public final class Statements {
     public static final RecordKey ROOT = key(1_000_000);
@@ -68,7 +67,9 @@ public final class Statements {
                 Stream.of(keys).map(key -> new Authority(key, limits(key))).toList());
     }
 
-    /** The plant grants nodes 1 to 15, the other plant nodes 16 to 31. */
+    /**
+     * Returns the constraints of an authority. {@code PLANT} may grant nodes 1 to 15, and {@code OTHER_PLANT} may grant nodes 16 to 31.
+     */
     private static AuthorityConstraints limits(RecordKey key) {
         if (key.equals(PLANT)) {
             return plant("plant", "10.244.0.0/20", "100.71.0.0/28");
@@ -89,7 +90,9 @@ public final class Statements {
         return grant(node, node, node, node);
     }
 
-    /** An edge of the plant its number says; node 0 is a connector. */
+    /**
+     * Returns a grant with the address, pod CIDR and keys of the given node numbers. Node 0 is a connector. Any other node is an edge whose number determines its site.
+     */
     public static NodeGrant grant(int node, int address, int pods, int keys) {
         return new NodeGrant(
                 "node" + node,

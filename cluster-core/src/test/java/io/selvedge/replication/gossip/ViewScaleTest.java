@@ -26,7 +26,9 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What a connector of ten thousand nodes pays, in memory; {@code ViewBenchmark} times it. */
+/**
+ * Tests the memory that view updates allocate on a connector of 10,000 nodes. {@code ViewBenchmark} measures their duration.
+ */
 class ViewScaleTest {
     private static final int NODES = 10_000;
     private static final int CHANGES = 200;

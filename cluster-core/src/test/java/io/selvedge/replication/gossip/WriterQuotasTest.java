@@ -18,7 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What one writer can make a node take in. */
+/**
+ * Tests the limits on how many records and bytes a node accepts from one writer.
+ */
 class WriterQuotasTest {
     private static final Quota SMALL = new Quota(3, 2_000, new Rate(2, 1, 5));
 
@@ -53,7 +55,7 @@ class WriterQuotasTest {
         }
         var fourth = endpoint(1, "s", 4, 10);
         assertThat(push(fourth)).containsExactly(Refusal.RATE);
-        assertThat(pulls(fourth)).as("a refusal for haste is not remembered").isTrue();
+        assertThat(pulls(fourth)).as("a rate-limited record is pulled again").isTrue();
 
         node.tick();
 
@@ -74,7 +76,7 @@ class WriterQuotasTest {
         assertThat(taken).isBetween(80, 90);
         assertThat(node.gossip.records().bytes())
                 .isLessThanOrEqualTo(FloodLimits.MAX_UNKNOWN_WRITER_BYTES);
-        assertThat(push(Lone.record(1, 1))).as("who is known has room").isEmpty();
+        assertThat(push(Lone.record(1, 1))).as("a known writer still has quota").isEmpty();
     }
 
     @Test
@@ -119,7 +121,9 @@ class WriterQuotasTest {
         return Lone.refusals(node.push(Lone.peer(1), records));
     }
 
-    /** Whether the neighbour is asked for the record when it lists it. */
+    /**
+     * Returns whether the node pulls the record when the neighbour lists it.
+     */
     private boolean pulls(SignedRecord record) {
         var held =
                 new GossipMessage.Held(

@@ -24,12 +24,16 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** The laws of merging, over records that collide in slots and versions more often than not. */
+/**
+ * Tests the algebraic properties of merging, using records whose slots and versions usually collide.
+ */
 class RecordSetProperties {
     private static final List<Scope> SCOPES =
             List.of(new Scope.Fabric(), new Scope.Site("plant-a"));
 
-    /** Signing is most of the work of these properties; there are 243 records in all. */
+    /**
+     * A cache of the 243 possible records, because signing takes most of the test time.
+     */
     private static final Map<List<Integer>, SignedRecord> SIGNED = new ConcurrentHashMap<>();
 
     @Property(tries = 300)

@@ -18,7 +18,9 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 import org.jspecify.annotations.Nullable;
 
-/** Sets of scopes and buckets, told in pieces that must add up. */
+/**
+ * Tests that scope sets which are sent in several messages are reassembled correctly, and that bucket digests reveal every difference.
+ */
 class ScopeHashesProperties {
     @Property(tries = 300)
     void aSetToldInPiecesIsTheSet(

@@ -40,7 +40,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The root ends an authority whose key is lost, while edges are cut off (I3, O8). */
+/**
+ * Tests that the root can revoke and replace an authority whose key is lost, while edges are disconnected.
+ */
 class AuthorityHandoverTest {
     private static final int EDGES = 6;
     private static final Signer ROOT = TestKeys.signer(100);
@@ -54,7 +56,9 @@ class AuthorityHandoverTest {
     private Random random = new Random(0);
     private long ticks;
 
-    /** A node, and the tunnels that its machine has. */
+    /**
+     * A simulated node and the tunnels on its host.
+     */
     private static final class Place {
         final RecordReplica node;
         private @Nullable View planned;
@@ -67,11 +71,13 @@ class AuthorityHandoverTest {
                                     Statements.node(number), TestKeys.signer(number), ROOT.key()),
                             new RecordSet(),
                             new Version(1, 0),
-                            (_, _, _) -> true, // nobody forges, and it takes long
+                            (_, _, _) -> true, // Skip the slow signature checks.
                             GossipSettings.DEFAULT);
         }
 
-        /** Without settings nothing is planned, and what stands stays. */
+        /**
+         * Returns the peers to which the node has tunnels. Without fabric settings there is no new plan, so the existing tunnels stay.
+         */
         Set<Subject> tunnels(int number) {
             var view = node.view();
             if (!Objects.equals(view, planned) && view.settings() != null) {
@@ -121,7 +127,7 @@ class AuthorityHandoverTest {
         var edge = places.get(1).node;
         var word = new GossipMessage.Push(List.of(revocation().getFirst().bytes()));
         hear(edge, word);
-        assertThat(edge.view().isRevoked(LOST.key())).as("who follows may yet be told").isFalse();
+        assertThat(edge.view().isRevoked(LOST.key())).as("the successor's records may still arrive").isFalse();
         for (int tick = 0; tick < AuthorityHandover.PATIENCE; tick++) {
             edge.on(new FabricInput.Tick(), now(), random);
         }
@@ -148,7 +154,9 @@ class AuthorityHandoverTest {
         places.getFirst().node.on(new FabricInput.Published(records), now(), random);
     }
 
-    /** A fifth of all datagrams is lost, and the others overtake each other. */
+    /**
+     * Runs the given number of ticks. The network drops 20 % of the datagrams and reorders the rest.
+     */
     private void run(int times) {
         for (int i = 0; i < times; i++) {
             ticks++;
@@ -180,7 +188,9 @@ class AuthorityHandoverTest {
                 .toList();
     }
 
-    /** The connector reaches edges, and they it, by tunnels that both ends plan. */
+    /**
+     * Returns the peers that a node can reach. Only the connector and an edge can reach each other, and only if both plan the tunnel.
+     */
     private SortedSet<Subject> reached(int number) {
         var reached = new TreeSet<Subject>();
         for (int other = 0; other <= EDGES; other++) {
@@ -225,7 +235,9 @@ class AuthorityHandoverTest {
         return List.of(ROOT.sign(subject, FABRIC, new Version(1, 1), says));
     }
 
-    /** All that an authority says of the fabric. */
+    /**
+     * Returns all records that an authority publishes for the fabric.
+     */
     private static List<SignedRecord> saidBy(Signer authority, long epoch) {
         var said = new ArrayList<SignedRecord>();
         said.add(

@@ -37,7 +37,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** A connector keeps nothing of nodes that are gone for good (I3). */
+/**
+ * Tests that a connector deletes the records of nodes that have been permanently removed.
+ */
 class DeadRecordsTest {
     private static final Signer ROOT = TestKeys.signer(100);
     private static final Signer AUTHORITY = TestKeys.signer(101);

@@ -49,7 +49,9 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The fabric plane of edge 1, whose neighbours are the test (P2, P5, I4, N6). */
+/**
+ * Tests the record replica of edge 1. The test acts as its neighbours.
+ */
 class RecordReplicaTest {
     private static final Signer ROOT = TestKeys.signer(100);
     private static final Signer AUTHORITY = TestKeys.signer(101);
@@ -151,7 +153,7 @@ class RecordReplicaTest {
         var genuine = SignedDatagram.seal(TestKeys.signer(2), message);
         var stranger = SignedDatagram.seal(TestKeys.signer(7), message);
         byte[] torn = genuine.toArray();
-        torn[40] ^= 1; // within the signature
+        torn[40] ^= 1; // This byte is part of the signature.
 
         assertThat(refusals(Statements.address(9), genuine)).contains("no node has this address");
         assertThat(refusals(Statements.address(2), stranger)).contains("not signed with the key");
@@ -209,7 +211,7 @@ class RecordReplicaTest {
         var believed = node.view().endpoint(Statements.node(2));
         assertThat(believed).isNotNull();
         assertThat(node.on(new FabricInput.Overheard(announced), NOW, random))
-                .as("heard again")
+                .as("a repeated announcement")
                 .noneMatch(Store.class::isInstance);
     }
 
@@ -294,7 +296,9 @@ class RecordReplicaTest {
         assertThat(hub.refusals()).containsEntry(Refusal.NOT_GRANTED, 4L);
     }
 
-    /** Whether more is said than that something is there, by a digest over all that both keep. */
+    /**
+     * Returns whether the datagram reveals more than a summary digest of the scopes that both nodes replicate.
+     */
     private static boolean tells(Bytes datagram) {
         try {
             var message = SignedDatagram.parse(datagram).message(new RecordVerifier());
@@ -342,17 +346,19 @@ class RecordReplicaTest {
 
         int before = checked[0];
         receive(0, message);
-        assertThat(checked[0]).as("the other's").isEqualTo(before + 1);
+        assertThat(checked[0]).as("another sender is still verified").isEqualTo(before + 1);
 
         var later = NOW.plusSeconds(10);
         var calm = new FabricInput.Datagram(Statements.address(2), signedAs(-1, sealed));
         node.on(calm, later, random);
-        assertThat(checked[0]).as("once it has calmed down").isEqualTo(before + 2);
+        assertThat(checked[0]).as("after the flood has stopped").isEqualTo(before + 2);
         node.on(calm, later, random);
-        assertThat(checked[0]).as("the same bytes are proven").isEqualTo(before + 2);
+        assertThat(checked[0]).as("an identical datagram is not verified again").isEqualTo(before + 2);
     }
 
-    /** The same message under another signature. */
+    /**
+     * Returns the same datagram with a different signature.
+     */
     private static Bytes signedAs(int number, Bytes datagram) throws MalformedRecord {
         var parts = GossipCodec.decodeDatagram(datagram);
         var signature = ByteBuffer.allocate(64).putInt(number).array();
@@ -372,7 +378,7 @@ class RecordReplicaTest {
 
         assertThat(provenInTenSeconds(0, 32, agreed)).isEqualTo(320);
         assertThat(provenInTenSeconds(0, 100, agreed)).isBetween(500, 525);
-        assertThat(provenInTenSeconds(1, 100, agreed)).as("by another edge").isEqualTo(1_000);
+        assertThat(provenInTenSeconds(1, 100, agreed)).as("the receiver is another edge").isEqualTo(1_000);
     }
 
     @Test
@@ -394,7 +400,9 @@ class RecordReplicaTest {
         assertThat(node.refusals()).containsKey(Refusal.RATE);
     }
 
-    /** How many datagrams of edge 2 a node lets in. */
+    /**
+     * Returns the number of datagrams from edge 2 that the receiver admits in ten seconds.
+     */
     private int provenInTenSeconds(
             int receiver, int perSecond, IntFunction<GossipMessage> message) {
         node = node(receiver);

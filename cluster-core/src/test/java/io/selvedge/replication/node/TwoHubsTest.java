@@ -34,8 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * I4: the authority (0) and a second connector (1) tell each other all that there is to tell, and
- * take no flood of records.
+ * Tests that the authority (node 0) and a second connector (node 1) replicate all records to each other, but do not accept a flood of records.
  */
 @Tag("slow")
 class TwoHubsTest {
@@ -96,7 +95,9 @@ class TwoHubsTest {
                 .isGreaterThan(10L * SECONDS);
     }
 
-    /** Of a hundred records a second that one pushes to the other. */
+    /**
+     * Pushes 100 records per second from one cloud node to the other, and returns the number that the receiver stores.
+     */
     private long taken(int from, IntFunction<SignedRecord> records) {
         long taken = 0;
         for (int number = 1; number <= 100 * SECONDS; number++) {

@@ -21,7 +21,9 @@ import io.selvedge.testing.TestKeys;
 import java.security.SecureRandom;
 import org.junit.jupiter.api.Test;
 
-/** A site authority cannot shut out another's node by naming its keys (I4). */
+/**
+ * Tests that a site authority cannot exclude another authority's node by issuing a grant with that node's keys.
+ */
 class ProofOfPossessionTest {
     private static final DecodedRecord ALL = Statements.trusted(PLANT, OTHER_PLANT);
     private static final Bytes PROOF = Bytes.ofHex("01".repeat(136));
@@ -44,7 +46,7 @@ class ProofOfPossessionTest {
         assertThat(holds(owner, edge, ike, Bytes.ofHex("00"))).isFalse();
 
         var halves = ProofOfPossession.prove(edge, ike.ikeKey(), other.privateKey(), owner.key());
-        assertThat(holds(owner, edge, ike, halves)).as("of another IKE key's holder").isFalse();
+        assertThat(holds(owner, edge, ike, halves)).as("the proof was signed with a different IKE key").isFalse();
     }
 
     @Test

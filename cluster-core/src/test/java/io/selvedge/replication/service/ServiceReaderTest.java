@@ -28,7 +28,9 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Whose word on services counts, and that many pods fit. */
+/**
+ * Tests which writers may define services, and that a service with many pods is split into records that fit.
+ */
 class ServiceReaderTest {
     private static final RecordSigner AUTHORITY = TestKeys.signer(1);
     private static final RecordSigner EDGE = TestKeys.signer(2);
@@ -47,7 +49,7 @@ class ServiceReaderTest {
         hold(AUTHORITY, TILL, till(1));
         hold(EDGE, TILL, till(9));
         assertThat(pods()).isEqualTo(1);
-        assertThat(reader.read(held, trust)).as("without news").isNull();
+        assertThat(reader.read(held, trust)).as("nothing has changed").isNull();
 
         trust =
                 Statements.view(

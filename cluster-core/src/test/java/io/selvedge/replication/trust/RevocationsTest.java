@@ -21,7 +21,9 @@ import io.selvedge.testing.TestKeys;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Nothing undoes a revocation: not a later version, not a contradiction, not nonsense (I3). */
+/**
+ * Tests that a revocation cannot be undone by a later version, an equivocation or a malformed record.
+ */
 class RevocationsTest {
     private static final Signer ROOT = TestKeys.signer(100);
     private static final Signer AUTHORITY = TestKeys.signer(101);

@@ -18,11 +18,15 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What a node may be told of, by its grant (scopes are a boundary). */
+/**
+ * Tests which scopes a node's grant allows it to read. Scopes are a security boundary.
+ */
 class ScopeAclTest {
     private static final Scope LINE = new Scope.OfCommunity("line");
 
-    /** The connector, edges 1 and 2 of the plant, and 16 of another that is in no Community. */
+    /**
+     * A view with the connector, edges 1 and 2 at one site, and edge 16, which is at another site and in no Community.
+     */
     private final View view =
             Statements.view(
                     Statements.trusted(FIRST),
@@ -54,7 +58,7 @@ class ScopeAclTest {
         assertThat(List.of(LINE, new Scope.Site("plant"), scope(1), scope(7)))
                 .noneMatch(clearance::covers);
         assertThat(view.clearance(node(1)).covers(scope(16))).isFalse();
-        assertThat(view.clearance(node(9)).covers(Statements.FABRIC)).as("not granted").isFalse();
+        assertThat(view.clearance(node(9)).covers(Statements.FABRIC)).as("the node has no grant").isFalse();
     }
 
     @Test

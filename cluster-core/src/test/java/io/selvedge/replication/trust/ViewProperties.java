@@ -38,7 +38,9 @@ import java.util.TreeSet;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** The laws of believing, over random sets of statements full of contradictions. */
+/**
+ * Tests the invariants of the trust rules on random sets of records with many conflicts.
+ */
 class ViewProperties {
     private static final int NODES = 6;
     private static final int STEPS = 60;
@@ -96,7 +98,9 @@ class ViewProperties {
         }
     }
 
-    /** Another statement that revokes never makes a revoked key good again. */
+    /**
+     * An additional revocation never makes a revoked key valid again.
+     */
     @Property(tries = 300)
     void revocationsAbsorb(@ForAll long seed) {
         var random = new Random(seed);
@@ -135,7 +139,9 @@ class ViewProperties {
         return changed;
     }
 
-    /** Takes one statement out, or puts one in, and says in which scope. */
+    /**
+     * Removes or adds one random record and returns its scope.
+     */
     private static Scope change(Map<Slot, DecodedRecord> held, int step, Random random) {
         if (!held.isEmpty() && random.nextInt(5) == 0) {
             var slots = new ArrayList<>(held.keySet());

@@ -59,19 +59,19 @@ class ViewTest {
         assertThat(view(trusted(FIRST), byAuthority, granted(SECOND, 1)).grants()).isEmpty();
         var newer = said(ROOT, node(9), FABRIC, 2, 0, Statements.trust(SECOND));
         assertThat(view(trusted(FIRST), newer, granted(FIRST, 1), granted(SECOND, 2)).grants())
-                .as("the newer bundle")
+                .as("the newer trust bundle applies")
                 .containsOnlyKeys(node(2));
     }
 
     static Stream<Arguments> limits() {
         return Stream.of(
                 Arguments.of("within", grant(2), true),
-                Arguments.of("another's address", grant(2, 17, 2, 2), false),
-                Arguments.of("another's pods", grant(2, 2, 17, 2), false),
-                Arguments.of("another's site", site(grant(2), "other"), false),
-                Arguments.of("a cloud node", roles(grant(2), Role.CLOUD), false),
-                Arguments.of("an edge that relays", roles(grant(2), Role.CONNECTOR), false),
-                Arguments.of("an authority's key", grant(2, 2, 2, 1_000_001), false));
+                Arguments.of("fabric address of another site", grant(2, 17, 2, 2), false),
+                Arguments.of("pod CIDR of another site", grant(2, 2, 17, 2), false),
+                Arguments.of("name of another site", site(grant(2), "other"), false),
+                Arguments.of("cloud role", roles(grant(2), Role.CLOUD), false),
+                Arguments.of("connector role", roles(grant(2), Role.CONNECTOR), false),
+                Arguments.of("key of an authority", grant(2, 2, 2, 1_000_001), false));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -119,10 +119,10 @@ class ViewTest {
                 Arguments.of("by an authority", FIRST, key(2), true),
                 Arguments.of("by the site's authority", PLANT, key(2), true),
                 Arguments.of("by another site's authority", OTHER_PLANT, key(2), false),
-                Arguments.of("by a stranger", key(77), key(2), false),
-                Arguments.of("of the authority, by another", SECOND, FIRST, true),
-                Arguments.of("of an authority, by a site's", PLANT, FIRST, false),
-                Arguments.of("of the root", FIRST, ROOT, false));
+                Arguments.of("by an unknown writer", key(77), key(2), false),
+                Arguments.of("of an authority, by another authority", SECOND, FIRST, true),
+                Arguments.of("of an authority, by a site authority", PLANT, FIRST, false),
+                Arguments.of("of the root, by an authority", FIRST, ROOT, false));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -196,8 +196,8 @@ class ViewTest {
         assertThat(view.podsIn(Cidr.parse("10.244.3.128/25"))).isEqualTo(node(2));
         assertThat(view.podsIn(Cidr.parse("10.244.9.0/24"))).isEqualTo(node(4));
         assertThat(view.podsIn(Cidr.parse("10.244.8.0/21"))).isEqualTo(node(4));
-        assertThat(view.podsIn(Cidr.parse("10.244.3.0/24"))).as("of two").isNull();
-        assertThat(view.podsIn(Cidr.parse("10.244.12.0/24"))).as("of nobody").isNull();
+        assertThat(view.podsIn(Cidr.parse("10.244.3.0/24"))).as("the prefix contains pods of two nodes").isNull();
+        assertThat(view.podsIn(Cidr.parse("10.244.12.0/24"))).as("the prefix contains no pods").isNull();
         assertThat(view.podsIn(Cidr.parse("fd44::/64"))).isNull();
     }
 
@@ -236,7 +236,9 @@ class ViewTest {
         assertThat(view(ALL, granted(FIRST, 2), hidden).isRevoked(key(2))).isFalse();
     }
 
-    /** ADR 3: the root revokes anew what stays revoked, and takes the fallen key off its list. */
+    /**
+     * Follows ADR 3: the root reissues the revocations that must remain, and then removes the compromised key from the trust bundle.
+     */
     @Test
     void aFallenAuthoritysWordEndsWithItsListing() {
         var fallen = revoked(ROOT, FIRST);
@@ -279,8 +281,8 @@ class ViewTest {
                 Arguments.of("listed", 3, List.of(roster(3, 0, 1, grant)), true),
                 Arguments.of("not listed", 3, List.of(roster(3, 0, 1, other)), false),
                 Arguments.of("empty", 1, List.of(roster(3, 0, 1)), false),
-                Arguments.of("published later", 4, List.of(roster(3, 0, 1)), true),
-                Arguments.of("not published by number", 0, List.of(roster(3, 0, 1)), true),
+                Arguments.of("published after the roster", 4, List.of(roster(3, 0, 1)), true),
+                Arguments.of("no publication number", 0, List.of(roster(3, 0, 1)), true),
                 Arguments.of("a slice is missing", 3, List.of(roster(3, 0, 2)), true),
                 Arguments.of(
                         "in no slice", 3, List.of(roster(3, 0, 2), roster(3, 1, 2, other)), false),
@@ -292,17 +294,17 @@ class ViewTest {
                         List.of(roster(2, 0, 2), roster(3, 1, 2)),
                         true),
                 Arguments.of(
-                        "listed no more, while a newer one arrives",
+                        "no longer listed, and the newer roster is incomplete",
                         3,
                         List.of(roster(3, 0, 1), roster(4, 0, 2)),
                         false),
                 Arguments.of(
-                        "listed anew by a newer one that is complete",
+                        "listed again by a newer, complete roster",
                         3,
                         List.of(roster(3, 0, 1), roster(4, 0, 2), roster(4, 1, 2, grant)),
                         true),
                 Arguments.of(
-                        "a slice left from when there were more",
+                        "listed only in a leftover slice of an older roster",
                         3,
                         List.of(roster(4, 0, 1), roster(3, 1, 2, grant)),
                         false));
@@ -346,9 +348,9 @@ class ViewTest {
 
     static Stream<Arguments> collisions() {
         return Stream.of(
-                Arguments.of("the address", grant(3, 2, 3, 3)),
-                Arguments.of("the pods", grant(3, 3, 2, 3)),
-                Arguments.of("the keys", grant(3, 3, 3, 2)));
+                Arguments.of("same fabric address", grant(3, 2, 3, 3)),
+                Arguments.of("same pod CIDR", grant(3, 3, 2, 3)),
+                Arguments.of("same keys", grant(3, 3, 3, 2)));
     }
 
     @ParameterizedTest(name = "{0}")
@@ -358,7 +360,7 @@ class ViewTest {
         assertThat(higher.grants()).as(what).containsOnlyKeys(node(2), node(4));
 
         var lower = view(ALL, granted(PLANT, 2), granted(FIRST, 3, same));
-        assertThat(lower.grants()).as(what + ", by rank").containsOnlyKeys(node(3));
+        assertThat(lower.grants()).as(what + ", resolved by authority priority").containsOnlyKeys(node(3));
     }
 
     @Test
@@ -388,11 +390,11 @@ class ViewTest {
                         said(key(2), node(3), scope(3), observation("10.99.9.9")));
 
         assertThat(view.endpoint(node(2)))
-                .as("without what is the fabric's own")
+                .as("fabric addresses are removed")
                 .isEqualTo(new Believed<>(endpoint("10.99.2.2"), "Endpoint " + node(2) + "@1.1"));
-        assertThat(view.endpoint(node(3))).as("another's word").isNull();
+        assertThat(view.endpoint(node(3))).as("written by another node").isNull();
         assertThat(view.observation(node(2))).isNotNull();
-        assertThat(view.observation(node(3))).as("by no connector").isNull();
+        assertThat(view.observation(node(3))).as("not written by a connector").isNull();
     }
 
     @Test

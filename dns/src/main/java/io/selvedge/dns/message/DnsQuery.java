@@ -8,14 +8,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client has sent, read where it lies. A door fills {@link #bytes} and has it {@link #read},
- * for one query after the other. Owned by one thread.
+ * A reusable buffer that parses a client's DNS query in place. For each query, a listener fills {@link #bytes} and calls {@link #read}. Not thread-safe.
  */
 public final class DnsQuery {
-    /** Of a larger one the rest is not read, so that it is malformed. */
+    /**
+     * The maximum query size in bytes. A larger query is cut off and treated as malformed.
+     */
     public static final int SIZE_MAX = 1_024;
 
-    /** What passes any path of IPv6 in one piece. */
+    /**
+     * The largest UDP payload in bytes that crosses any IPv6 path without fragmentation.
+     */
     public static final int UDP_MAX = 1_232;
 
     private static final int UDP_MIN = 512;
@@ -37,7 +40,7 @@ public final class DnsQuery {
     }
 
     /**
-     * A query that asks for recursion; {@code edns} for large answers, which {@code dnssec} needs.
+     * Encodes a recursive query. {@code edns} adds an OPT record, which allows large responses and is required for the DNSSEC OK flag.
      */
     public static byte[] write(int id, Asked asked, boolean edns) {
         var name = asked.question().name().bytes();
@@ -62,7 +65,9 @@ public final class DnsQuery {
         return out.array();
     }
 
-    /** A question with the flags that bear on its answer: DO (RFC 3225) and CD (RFC 4035). */
+    /**
+     * A question with the flags that affect its answer: DNSSEC OK (RFC 3225) and Checking Disabled (RFC 4035).
+     */
     public record Asked(Question question, boolean dnssec, boolean unchecked) {}
 
     public byte[] bytes() {
@@ -70,8 +75,7 @@ public final class DnsQuery {
     }
 
     /**
-     * Reads so many bytes, whatever they are. Gives the error to answer with, or {@code NOERROR};
-     * null for what gets no answer, as it may be one itself.
+     * Parses the first {@code length} bytes of the buffer, which may contain arbitrary data. Returns {@code NOERROR} for a valid query, or the error code to respond with. Returns null if no response must be sent, because the message is too short or is itself a response.
      */
     public @Nullable Rcode read(int length) {
         size = length;
@@ -142,7 +146,7 @@ public final class DnsQuery {
             if (next <= end && DnsHeader.get(bytes, at) == DnsHeader.COOKIE) {
                 if (length != 8 && (length < 16 || length > 40)) {
                     return false;
-                } // RFC 7873, 5.2.2
+                } // RFC 7873, section 5.2.2
                 cookie = Arrays.copyOfRange(bytes, at + 4, next);
             }
             at = next;
@@ -150,19 +154,25 @@ public final class DnsQuery {
         return at == end;
     }
 
-    /** One that stays as it is, for an answer that takes its time. */
+    /**
+     * Returns an independent copy, for a query that is answered after this buffer has been reused.
+     */
     public DnsQuery copy() {
         var copy = new DnsQuery(Arrays.copyOf(bytes, size));
         var _ = copy.read(size);
         return copy;
     }
 
-    /** Null where it has none that can be read. */
+    /**
+     * Returns the question, or null if it is missing or malformed.
+     */
     public @Nullable Question question() {
         return questionEnd == DnsHeader.SIZE ? null : new DnsReader(bytes).question(DnsHeader.SIZE);
     }
 
-    /** Of one that was read without an error, as are those below. */
+    /**
+     * Returns the question and its flags. Like the methods below, it requires that {@link #read} returned {@code NOERROR}.
+     */
     public Asked asked() {
         return new Asked(
                 Objects.requireNonNull(question()),
@@ -170,7 +180,9 @@ public final class DnsQuery {
                 (flags() & DnsHeader.CHECKING_DISABLED) != 0);
     }
 
-    /** Whether it is of the class IN, and for no transfer of a zone. */
+    /**
+     * Returns whether the query has the class IN and is not a zone transfer.
+     */
     public boolean isOrdinary() {
         int type = DnsHeader.get(bytes, questionEnd - 4);
         return DnsHeader.get(bytes, questionEnd - 2) == DnsHeader.CLASS_IN
@@ -178,7 +190,9 @@ public final class DnsQuery {
                 && type != DnsType.IXFR;
     }
 
-    /** Name and type, equal for all that ask the same in whatever case. */
+    /**
+     * Returns a cache key that consists of the lower-cased name and the type.
+     */
     public byte[] key() {
         var key = Arrays.copyOfRange(bytes, DnsHeader.SIZE, questionEnd - 2);
         for (int i = 0; i < key.length - 2; i++) {
@@ -187,12 +201,16 @@ public final class DnsQuery {
         return key;
     }
 
-    /** Equal for equal keys. */
+    /**
+     * Returns a hash code that is equal for all queries with the same {@link #key}.
+     */
     public int hash() {
         return hash;
     }
 
-    /** Whether that is its {@link #key}; makes none where it is in lower case. */
+    /**
+     * Returns whether the query's {@link #key} equals the given key. Does not allocate if the query matches and its name is in lower case.
+     */
     public boolean has(byte[] key) {
         if (key.length != questionEnd - 2 - DnsHeader.SIZE) {
             return false;
@@ -209,12 +227,16 @@ public final class DnsQuery {
         return size;
     }
 
-    /** The largest response that its sender takes by UDP. */
+    /**
+     * Returns the size in bytes of the largest UDP response that the client accepts.
+     */
     public int udpLimit() {
         return Math.max(udpSize, UDP_MIN);
     }
 
-    /** The client's eight bytes, and the server's if it has any; null without the option. */
+    /**
+     * Returns the DNS cookie: the 8-byte client cookie, followed by the server cookie if there is one. Returns null if the query has no cookie option.
+     */
     public byte @Nullable [] cookie() {
         return cookie;
     }

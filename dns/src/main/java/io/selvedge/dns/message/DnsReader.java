@@ -10,7 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Reads one message from the front; throws as a {@link ByteBuffer} does where it is malformed. */
+/**
+ * Parses one DNS message sequentially. Malformed input causes an {@link IllegalArgumentException} or one of the exceptions of {@link ByteBuffer}.
+ */
 final class DnsReader {
     private final ByteBuffer in;
 
@@ -58,7 +60,9 @@ final class DnsReader {
                         records(in.getChar(10))));
     }
 
-    /** Those of other classes, and OPT, are of one hop. */
+    /**
+     * Reads the records of a section. OPT records, which apply to a single hop, and records of classes other than IN are skipped.
+     */
     private List<ResourceRecord> records(int count) {
         var records = new ArrayList<ResourceRecord>();
         for (int i = 0; i < count; i++) {
@@ -113,7 +117,7 @@ final class DnsReader {
 
     private static void require(boolean condition) {
         if (!condition) {
-            throw new IllegalArgumentException("malformed");
+            throw new IllegalArgumentException("malformed DNS message");
         }
     }
 }

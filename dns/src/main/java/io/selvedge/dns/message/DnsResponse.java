@@ -6,15 +6,15 @@ import java.nio.BufferUnderflowException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What another server has sent.
- *
- * @param question null where it has not repeated it, as some do with an error
- * @param sections empty where it is truncated; {@code REFUSED} of one who neither knows nor asks
- *     others
+ * A parsed response from an upstream DNS server.
+ * @param question the echoed question; null if the server omitted it, as some do in error responses
+ * @param sections the content, which is empty if the response is truncated; a referral from a non-recursive server is mapped to {@code REFUSED}
  */
 public record DnsResponse(
         int id, boolean truncated, @Nullable Question question, Sections sections) {
-    /** Null for what is none; any bytes may be given. */
+    /**
+     * Parses arbitrary bytes, and returns null if they are not a valid DNS response.
+     */
     public static @Nullable DnsResponse parse(byte[] bytes) {
         try {
             return new DnsReader(bytes).response();

@@ -6,7 +6,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 
-/** The numbers of types of records. Any from 0 to 65535 is forwarded (RFC 3597). */
+/**
+ * The numeric DNS record types. Queries for any type from 0 to 65535 can be forwarded, including unknown types (RFC 3597).
+ */
 public final class DnsType {
     public static final int A = 1;
     public static final int NS = 2;
@@ -30,10 +32,9 @@ public final class DnsType {
     private DnsType() {}
 
     /**
-     * The names in the data of a type, which may come compressed (RFC 3597, 4).
-     *
-     * @param after so many bytes
-     * @param compressed whether they may be sent so
+     * Describes where the RDATA of a record type contains domain names, which may arrive compressed (RFC 3597, section 4).
+     * @param offset the number of bytes before the first name
+     * @param compressed whether the names may be compressed when they are sent
      */
     record Names(int after, int count, boolean compressed) {}
 
@@ -51,6 +52,9 @@ public final class DnsType {
         };
     }
 
+/**
+     * Returns the mnemonic of a record type, or the generic form such as {@code TYPE65}.
+     */
     public static String name(int type) {
         return NAMED.entrySet().stream()
                 .filter(each -> each.getValue() == type)
@@ -60,8 +64,8 @@ public final class DnsType {
     }
 
     /**
-     * What {@link #name} gives, in any case; an {@link IllegalArgumentException} says what there
-     * is.
+     * Parses a record type in the format of {@link #name}, ignoring case.
+     * @throws IllegalArgumentException if the text is not a known type; the message lists the valid types
      */
     public static int parse(String text) {
         var name = text.toUpperCase(Locale.ROOT);
@@ -71,7 +75,7 @@ public final class DnsType {
                         : NAMED.get(name);
         if (type == null) {
             throw new IllegalArgumentException(
-                    "'%s' is no type: write one of %s, or as TYPE65"
+                    ("unknown DNS record type '%s': use one of %s, or a number in" + " the form TYPE65")
                             .formatted(text, new TreeSet<>(NAMED.keySet())));
         }
         return type;

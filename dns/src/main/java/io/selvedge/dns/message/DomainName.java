@@ -12,9 +12,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An absolute name, in lower case (RFC 4343).
- *
- * @param labels from the left, without the root's; a character stands for a byte
+ * A fully qualified domain name, normalized to lower case (RFC 4343).
+ * @param labels the labels from left to right, without the root label; each character represents one byte
  */
 public record DomainName(List<String> labels) {
     public static final DomainName ROOT = new DomainName(List.of());
@@ -27,17 +26,22 @@ public record DomainName(List<String> labels) {
         labels = labels.stream().map(DomainName::lower).toList();
         if (!fit(labels)) {
             throw new IllegalArgumentException(
-                    "'%s' is no name: a label has 1 to 63 characters, a name at most 253"
+                    ("invalid domain name '%s': each label must have 1 to 63" + " characters and the name at most 253")
                             .formatted(String.join(".", labels)));
         }
     }
 
-    /** With or without the last dot; an {@link IllegalArgumentException} says what is wrong. */
+    /**
+     * Parses a domain name with or without a trailing dot.
+     * @throws IllegalArgumentException if a label is empty, or a label or the name is too long
+     */
     public static DomainName parse(String text) {
         return new DomainName(split(text));
     }
 
-    /** The same; null for what is no name. */
+    /**
+     * Parses a domain name with or without a trailing dot, or returns null if it is invalid.
+     */
     public static @Nullable DomainName tryParse(String text) {
         return ROOT.below(split(text));
     }
@@ -47,7 +51,9 @@ public record DomainName(List<String> labels) {
         return text.equals(".") ? List.of() : List.of(bare.split("\\.", -1));
     }
 
-    /** Where the PTR record of an address is (RFC 1035, 3.5; RFC 3596, 2.5). */
+    /**
+     * Returns the reverse-lookup name at which the PTR record of an address is found (RFC 1035, section 3.5; RFC 3596, section 2.5).
+     */
     public static DomainName reverse(IpAddress address) {
         var labels = new ArrayList<String>();
         for (byte each : address.bytes().toArray()) {
@@ -62,7 +68,9 @@ public record DomainName(List<String> labels) {
                 (address.isV6() ? REVERSE_V6 : REVERSE_V4).below(labels.reversed()));
     }
 
-    /** The address whose {@link #reverse} it is; null for any other name. */
+    /**
+     * Returns the address whose {@link #reverse} name this is, or null if this is not such a name.
+     */
     public @Nullable IpAddress reversed() {
         boolean v6 = isIn(REVERSE_V6) && labels.size() == 32 + 2;
         if (!v6 && !(isIn(REVERSE_V4) && labels.size() == 4 + 2)) {
@@ -80,25 +88,33 @@ public record DomainName(List<String> labels) {
         }
     }
 
-    /** With more labels before its own; null where that is no name. */
+    /**
+     * Returns this name with the given labels prepended, or null if the result is not a valid name.
+     */
     public @Nullable DomainName below(List<String> more) {
         var all = new ArrayList<>(more);
         all.addAll(labels);
         return fit(all) ? new DomainName(all) : null;
     }
 
-    /** Whether it is that name, or lies below it. */
+    /**
+     * Returns whether this name equals the zone's name or is a subdomain of it.
+     */
     public boolean isIn(DomainName zone) {
         int more = labels.size() - zone.labels.size();
         return more >= 0 && labels.subList(more, labels.size()).equals(zone.labels);
     }
 
-    /** Its labels before those of a zone that it is in. */
+    /**
+     * Returns the labels of this name relative to a zone that contains it.
+     */
     public List<String> within(DomainName zone) {
         return labels.subList(0, labels.size() - zone.labels.size());
     }
 
-    /** Without compression. */
+    /**
+     * Returns the name in wire format, without compression.
+     */
     byte[] bytes() {
         var out = new ByteArrayOutputStream();
         for (var label : labels) {
@@ -132,7 +148,9 @@ public record DomainName(List<String> labels) {
         return letter >= 'A' && letter <= 'Z' ? letter | 0x20 : letter;
     }
 
-    /** As a zone file has it, and so safe to print. */
+    /**
+     * Returns the name in zone file notation. Special characters are escaped, so the result is safe to print.
+     */
     @Override
     public String toString() {
         var text = new StringBuilder();

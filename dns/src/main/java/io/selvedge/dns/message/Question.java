@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.dns.message;
 
-/** What is asked for, in the class IN. */
+/**
+ * The name and record type of a DNS question. The class is always IN.
+ */
 public record Question(DomainName name, int type) {
     @Override
     public String toString() {

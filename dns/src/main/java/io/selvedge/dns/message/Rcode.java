@@ -4,7 +4,9 @@ package io.selvedge.dns.message;
 
 import java.util.stream.Stream;
 
-/** How a response ends (RFC 6895, 2.3). */
+/**
+ * The DNS response codes that Selvedge uses (RFC 6895, section 2.3).
+ */
 public enum Rcode {
     NOERROR(0),
     FORMERR(1),
@@ -24,7 +26,9 @@ public enum Rcode {
         return number;
     }
 
-    /** Any other is a failure of who sent it. */
+    /**
+     * Returns the response code with the given number. Unknown numbers are treated as {@code SERVFAIL}.
+     */
     static Rcode of(int number) {
         return Stream.of(values())
                 .filter(each -> each.number == number)

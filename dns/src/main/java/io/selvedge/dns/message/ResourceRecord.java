@@ -9,28 +9,33 @@ import java.nio.charset.StandardCharsets;
 import java.util.StringJoiner;
 
 /**
- * A record of the class IN.
- *
- * @param ttl in seconds
- * @param rdata without compression
+ * A DNS resource record of the class IN.
+ * @param ttl the time to live in seconds
+ * @param rdata the record data in wire format, without name compression
  */
 public record ResourceRecord(DomainName name, int type, int ttl, Bytes rdata) {
     private static final int REFRESH = 7_200;
     private static final int RETRY = 1_800;
     private static final int EXPIRE = 86_400;
 
-    /** A or AAAA. */
+    /**
+     * Creates an A or AAAA record, depending on the address family.
+     */
     public static ResourceRecord address(DomainName name, int ttl, IpAddress address) {
         return new ResourceRecord(
                 name, address.isV6() ? DnsType.AAAA : DnsType.A, ttl, address.bytes());
     }
 
-    /** NS, CNAME or PTR. */
+    /**
+     * Creates a record whose data is a single domain name: NS, CNAME or PTR.
+     */
     public static ResourceRecord naming(DomainName name, int type, int ttl, DomainName target) {
         return new ResourceRecord(name, type, ttl, Bytes.of(target.bytes()));
     }
 
-    /** Of ASCII, up to 255 characters. */
+    /**
+     * Creates a TXT record from up to 255 ASCII characters.
+     */
     public static ResourceRecord text(DomainName name, int ttl, String text) {
         return new ResourceRecord(
                 name,
@@ -39,7 +44,9 @@ public record ResourceRecord(DomainName name, int type, int ttl, Bytes rdata) {
                 Bytes.of(((char) text.length() + text).getBytes(StandardCharsets.ISO_8859_1)));
     }
 
-    /** What an SRV record says (RFC 2782). */
+    /**
+     * The data of an SRV record (RFC 2782).
+     */
     public record Server(int priority, int weight, int port, DomainName target) {}
 
     public static ResourceRecord server(DomainName name, int ttl, Server server) {
@@ -52,7 +59,9 @@ public record ResourceRecord(DomainName name, int type, int ttl, Bytes rdata) {
         return new ResourceRecord(name, DnsType.SRV, ttl, Bytes.of(rdata.put(target).array()));
     }
 
-    /** Of a zone that nobody transfers, whose negative answers last as long as others. */
+    /**
+     * Creates the SOA record of a zone that is never transferred. Negative answers get the same TTL as positive ones.
+     */
     public static ResourceRecord start(
             DomainName zone, int ttl, DomainName server, DomainName mailbox) {
         var first = server.bytes();
@@ -79,7 +88,7 @@ public record ResourceRecord(DomainName name, int type, int ttl, Bytes rdata) {
     }
 
     /**
-     * Of an SOA record: for how many seconds the absence of a name may be believed (RFC 2308, 5).
+     * Returns the time in seconds for which a negative answer may be cached (RFC 2308, section 5). Only meaningful for an SOA record.
      */
     public int negativeTtl() {
         return rdata.size() < Integer.BYTES
@@ -90,7 +99,9 @@ public record ResourceRecord(DomainName name, int type, int ttl, Bytes rdata) {
                         ttl);
     }
 
-    /** Its data for people; safe to print. */
+    /**
+     * Returns the record data in a human-readable form that is safe to print.
+     */
     public String value() {
         var bytes = rdata.toArray();
         var names = DnsType.names(type);

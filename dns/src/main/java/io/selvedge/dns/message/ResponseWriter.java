@@ -5,14 +5,17 @@ package io.selvedge.dns.message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts a query and an answer together, in a buffer that the next response takes again. Owned by one
- * thread.
+ * Encodes the DNS response for a query and its answer into a buffer that is reused for the next response. Not thread-safe.
  */
 public final class ResponseWriter {
-    /** The largest message, which is one of TCP. */
+    /**
+     * The maximum size of a DNS message in bytes, which is possible only over TCP.
+     */
     public static final int SIZE_MAX = 0xffff;
 
-    /** The option of an extended error (RFC 8914) that says "stale answer". */
+    /**
+     * The EDNS option for the Extended DNS Error "Stale Answer" (RFC 8914).
+     */
     private static final byte[] STALE = {0, 15, 0, 2, 0, 3};
 
     private static final WireAnswer NOTHING = WireAnswer.empty(Rcode.NOERROR);
@@ -20,12 +23,18 @@ public final class ResponseWriter {
     private final byte[] out = new byte[SIZE_MAX + 1];
     private int turn;
 
-    /** What a response says of its server. */
+    /**
+     * The combinations of the Authoritative Answer and Recursion Available flags in a response.
+     */
     public enum Stance {
-        /** The name is its own, and it would ask others. */
+        /**
+         * The server is authoritative for the name and offers recursion.
+         */
         OWN(DnsHeader.AUTHORITATIVE | DnsHeader.RECURSION_AVAILABLE),
         FORWARDED(DnsHeader.RECURSION_AVAILABLE),
-        /** The name is its own, and it asks nobody for this client. */
+        /**
+         * The server is authoritative for the name and does not offer recursion to this client.
+         */
         OWN_ALONE(DnsHeader.AUTHORITATIVE),
         NONE(0);
 
@@ -41,11 +50,9 @@ public final class ResponseWriter {
     }
 
     /**
-     * Gives the size of the response. Where it would pass the limit, the additional section goes
-     * first; then it is truncated behind the last answer that fits.
-     *
-     * @param limit at least the size of the query
-     * @param cookie left out where there is no room for it
+     * Writes a response and returns its size in bytes. If the response would exceed the limit, the additional section is dropped first. If it is still too large, it is truncated after the last record that fits.
+     * @param limit the maximum size in bytes, which must be at least the size of the query
+     * @param cookie the DNS cookie to return, or null; it is omitted if it does not fit
      */
     public int write(
             DnsQuery query, WireAnswer answer, Stance stance, int limit, byte @Nullable [] cookie) {
@@ -78,7 +85,9 @@ public final class ResponseWriter {
         return opt == 0 ? end : edns(end, query, answer, baked);
     }
 
-    /** Gives the size of a response that only says to ask by TCP. */
+    /**
+     * Writes an empty response with the TC flag, which makes the client retry over TCP, and returns its size in bytes.
+     */
     public int truncate(DnsQuery query) {
         int size = write(query, NOTHING, Stance.NONE, query.size(), null);
         DnsHeader.put(out, 2, DnsHeader.get(out, 2) | DnsHeader.TRUNCATED);
@@ -96,8 +105,8 @@ public final class ResponseWriter {
     private void copy(WireAnswer answer, int to) {
         System.arraycopy(answer.body, 0, out, to, answer.body.length);
         if (answer.alike > 1) {
-            // Not one after the other: a client that asks for two names by turns would always get
-            // the same.
+            // Rotate pseudo-randomly. With plain round robin, a client that alternates between two
+            // names would always get the same order.
             turn = turn * 1_664_525 + 1_013_904_223;
             int all = answer.end(answer.alike);
             int passed = answer.end((turn >>> 16) % answer.alike);

@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** What a response says, whoever has asked. */
+/**
+ * The response code and record sections of a DNS response, independent of any particular query.
+ */
 public record Sections(
         Rcode rcode,
         List<ResourceRecord> answers,
@@ -22,7 +24,9 @@ public record Sections(
         return new Sections(rcode, List.of(), List.of(), List.of());
     }
 
-    /** With the aliases that have led to these answers. */
+    /**
+     * Returns a copy with the CNAME records that led to these answers prepended to the answer section.
+     */
     public Sections after(List<ResourceRecord> aliases) {
         return new Sections(
                 rcode,

@@ -11,29 +11,38 @@ import java.util.Map;
 import java.util.function.IntUnaryOperator;
 
 /**
- * The sections that follow one question, as bytes. Names point into the question, and so have the
- * case of whoever asks. Immutable.
+ * The answer, authority and additional sections for one DNS question, pre-encoded in wire format. Names are compressed with pointers into the question, so they have the same letter case as the client's query. Immutable.
  */
 public final class WireAnswer {
-    /** In any message, room is left for the question and for EDNS. */
+    /**
+     * The maximum size in bytes of the header, question and records, which leaves room for EDNS in the largest DNS message.
+     */
     private static final int SIZE_MAX = 0xffff - 64;
 
-    /** RFC 8767, 4. */
+    /**
+     * The TTL of stale answers in seconds, as recommended by RFC 8767, section 4.
+     */
     private static final int STALE_TTL = 30;
 
     final byte[] body;
 
-    /** For each record, the place of its TTL in the body; its length follows. */
+    /**
+     * The offset of each record's TTL field in the body. The RDLENGTH field follows it.
+     */
     final char[] ttls;
 
     final int records;
     final int answers;
     final int authorities;
 
-    /** So many of the first records are as long as each other, and take turns. */
+    /**
+     * The number of leading records that have equal length and are rotated between responses.
+     */
     final int alike;
 
-    /** Whether records were left out for which no message has room. */
+    /**
+     * Whether answer records were omitted because they exceed the maximum message size.
+     */
     final boolean partial;
 
     final boolean stale;
@@ -52,8 +61,8 @@ public final class WireAnswer {
     }
 
     /**
-     * @param alike so many of the first answers are addresses of the name that was asked for, and
-     *     equally good
+     * Encodes the sections for a question.
+     * @param rotatable the number of leading answers that are equally preferred addresses of the queried name
      */
     public WireAnswer(DomainName asked, Sections sections, int alike) {
         var writer = new Compressor(asked);
@@ -88,19 +97,25 @@ public final class WireAnswer {
         return rcode;
     }
 
-    /** Bytes of memory, roughly. */
+    /**
+     * Returns the approximate memory usage in bytes.
+     */
     public int weight() {
         return 80 + body.length + 2 * ttls.length;
     }
 
-    /** So many seconds later. */
+    /**
+     * Returns this answer with all TTLs reduced by the given number of seconds.
+     */
     public WireAnswer aged(int seconds) {
         return seconds == 0
                 ? this
                 : new WireAnswer(this, lasting(ttl -> Math.max(0, ttl - seconds)), false);
     }
 
-    /** After its time, when nothing newer can be had. */
+    /**
+     * Returns a copy marked as stale, to be served after expiry when no fresh answer is available.
+     */
     public WireAnswer stale() {
         return new WireAnswer(this, lasting(_ -> STALE_TTL), true);
     }
@@ -113,7 +128,9 @@ public final class WireAnswer {
         return other.array();
     }
 
-    /** As values again. */
+    /**
+     * Decodes the sections back into records.
+     */
     public Sections sections(DomainName asked) {
         var name = asked.bytes();
         var message =
@@ -131,14 +148,18 @@ public final class WireAnswer {
                 .sections();
     }
 
-    /** The place behind so many records. */
+    /**
+     * Returns the offset in the body after the given number of records.
+     */
     int end(int count) {
         return count == records
                 ? body.length
                 : count == 0 ? 0 : ttls[count - 1] + 6 + DnsHeader.get(body, ttls[count - 1] + 4);
     }
 
-    /** Writes records behind a question (RFC 1035, 4.1.4). */
+    /**
+     * Writes the records that follow a question, with name compression (RFC 1035, section 4.1.4).
+     */
     private static final class Compressor {
         private static final int REACH = 0x4000;
 
@@ -150,7 +171,9 @@ public final class WireAnswer {
             this.start = DnsHeader.SIZE + name(asked, DnsHeader.SIZE, false).length + 4;
         }
 
-        /** Gives the place of its TTL. */
+        /**
+         * Writes a record and returns the offset of its TTL field.
+         */
         int write(ResourceRecord record) {
             out.writeBytes(name(record.name(), start + out.size(), true));
             int ttl = out.size() + 4;

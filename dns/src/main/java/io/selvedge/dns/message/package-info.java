@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * DNS messages as values, and as bytes (RFC 1035, RFC 6891). {@link
- * io.selvedge.dns.message.DnsQuery} and {@link io.selvedge.dns.message.ResponseWriter} work in
- * place, as each query passes them. Knows no zone and no socket.
+ * DNS messages and their wire format (RFC 1035, RFC 6891). {@link io.selvedge.dns.message.DnsQuery} and {@link io.selvedge.dns.message.ResponseWriter} reuse their buffers, because every query passes through them. The package does not depend on zones or sockets.
  */
 @NullMarked
 package io.selvedge.dns.message;

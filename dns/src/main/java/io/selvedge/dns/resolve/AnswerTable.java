@@ -9,8 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answers of our zones that were asked for since these last changed, found without making an
- * object. Whatever is asked, it takes some megabytes at most, and a look some steps.
+ * Caches encoded answers from the node's own DNS zones until the zones change. It is an open-addressing hash table whose lookups normally do not allocate. Regardless of the queries, it uses at most a few megabytes and a lookup probes at most eight slots.
  */
 final class AnswerTable {
     private static final int SLOTS_MIN = 1 << 6;
@@ -62,7 +61,9 @@ final class AnswerTable {
         put(slot);
     }
 
-    /** Where all its places are taken, it takes the last. */
+    /**
+     * Inserts an entry. If all slots in its probe sequence are occupied, the last one is overwritten.
+     */
     private void put(Slot slot) {
         int step = 0;
         while (step < STEPS - 1 && slots[place(slot.hash, step)] != null) {

@@ -12,8 +12,7 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Server cookies (RFC 7873) in the form of RFC 9018. No two servers share them, so the hash is one
- * that the JDK has.
+ * Issues and verifies DNS server cookies (RFC 7873) in the format of RFC 9018. Cookies are never shared between servers, so they use HMAC-SHA256 from the JDK instead of SipHash.
  */
 final class Cookies {
     private static final int CLIENT = 8;
@@ -30,12 +29,16 @@ final class Cookies {
         this.outside = outside;
     }
 
-    /** The client's part of what has come, and a new one of ours. */
+    /**
+     * Returns the client cookie from the received option, followed by a new server cookie.
+     */
     byte[] bake(byte[] come, IpAddress client) {
         return bake(come, seconds(), client);
     }
 
-    /** Whether it was given to this address, and not long ago. */
+    /**
+     * Returns whether the cookie was issued to this client address within the last hour.
+     */
     boolean proves(byte @Nullable [] come, IpAddress client) {
         if (come == null || come.length != WHOLE) {
             return false;
@@ -56,7 +59,9 @@ final class Cookies {
         return (int) (outside.millis() / 1_000);
     }
 
-    /** Made when first needed: the resolvers of most pods send no cookies. */
+    /**
+     * Returns the HMAC, which is created lazily because the resolvers of most pods send no cookies.
+     */
     private Mac mac() {
         if (mac == null) {
             try {
@@ -65,7 +70,7 @@ final class Cookies {
                         new SecretKeySpec(
                                 Bytes.ofLongs(outside.random(), outside.random()).toArray(), HASH));
             } catch (GeneralSecurityException never) {
-                throw new IllegalStateException("every JDK has " + HASH, never);
+                throw new IllegalStateException(HASH + " is not available in this JVM", never);
             }
         }
         return mac;

@@ -4,20 +4,25 @@ package io.selvedge.dns.resolve;
 
 import io.selvedge.model.IpAddress;
 
-/** Who has sent a query, and the way back. */
+/**
+ * The sender of a DNS query and the channel for the response.
+ */
 public interface DnsClient {
     /**
-     * An address that asks.
-     *
-     * @param own whether it is a pod of this node, or its host; else a stranger, who may be forged
+     * The source address of a DNS query.
+     * @param local whether the client is a pod on this node or the host itself; otherwise it is an external client, whose address may be spoofed
      */
     record Client(IpAddress address, boolean own) {}
 
     Client client();
 
-    /** Whether it came by TCP. */
+    /**
+     * Returns whether the query arrived over TCP.
+     */
     boolean isStream();
 
-    /** Takes the bytes before it returns. */
+    /**
+     * Sends the first {@code size} bytes as the response. The bytes are copied before the method returns, so the caller may reuse the array.
+     */
     void send(byte[] response, int size);
 }

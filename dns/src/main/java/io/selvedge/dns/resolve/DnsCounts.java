@@ -6,8 +6,7 @@ import io.selvedge.dns.message.Rcode;
 import java.util.Locale;
 
 /**
- * What a responder has done since it began. One thread counts; any may read, and sees it a little
- * late.
+ * Counts the DNS responses and dropped queries since the server started. Only one thread updates the counters. Any thread may read them, but may see slightly old values.
  */
 public final class DnsCounts {
     private static final int RCODES = Rcode.values().length;
@@ -15,14 +14,22 @@ public final class DnsCounts {
     private final long[] responses = new long[Origin.values().length * RCODES];
     private final long[] shed = new long[Shed.values().length];
 
-    /** Why something got no answer, or no proper one. */
+    /**
+     * The reasons why a query or connection was dropped or not fully answered.
+     */
     public enum Shed {
-        /** It is no query. */
+        /**
+         * The message is not a DNS query.
+         */
         MALFORMED,
-        /** It came to the pods' address from elsewhere. */
+        /**
+         * An external client sent the query to the address that is reserved for local pods.
+         */
         STRANGER,
         RATE,
-        /** Too many wait for upstreams. */
+        /**
+         * Too many queries are already waiting for upstream servers.
+         */
         WAITING,
         CONNECTIONS;
 
@@ -36,7 +43,7 @@ public final class DnsCounts {
         responses[place(origin, rcode)]++;
     }
 
-    @SuppressWarnings("EnumOrdinal") // a place in a table
+    @SuppressWarnings("EnumOrdinal") // used as an array index
     public void add(Shed why) {
         shed[why.ordinal()]++;
     }
@@ -45,12 +52,12 @@ public final class DnsCounts {
         return responses[place(origin, rcode)];
     }
 
-    @SuppressWarnings("EnumOrdinal") // a place in a table
+    @SuppressWarnings("EnumOrdinal") // used as an array index
     public long of(Shed why) {
         return shed[why.ordinal()];
     }
 
-    @SuppressWarnings("EnumOrdinal") // a place in a table
+    @SuppressWarnings("EnumOrdinal") // used as an array index
     private static int place(Origin origin, Rcode rcode) {
         return origin.ordinal() * RCODES + rcode.ordinal();
     }

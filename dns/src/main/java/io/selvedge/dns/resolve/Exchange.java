@@ -19,13 +19,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One question to upstreams. The next is asked when one fails or is slow, and the first answer of
- * any counts.
+ * Resolves one question through the upstream DNS servers. When a server fails or is slow, the next one is queried, and the first answer from any of them is used.
  */
 final class Exchange {
     static final long NEXT_MILLIS = 700;
 
-    /** Less than the resolvers of pods wait, which is five seconds. */
+    /**
+     * The overall timeout of an upstream lookup. It is shorter than the five seconds that pod resolvers wait.
+     */
     static final long END_MILLIS = 3_000;
 
     private final Asked asked;
@@ -37,7 +38,8 @@ final class Exchange {
     private int turn;
 
     /**
-     * @param done gets null when there is no answer
+     * Prepares a lookup without starting it.
+     * @param done receives the answer, or null if no server provided one
      */
     Exchange(
             Asked asked,
@@ -79,7 +81,9 @@ final class Exchange {
                         }));
     }
 
-    /** RFC 5452, 9.1; what does not fit may be forged, and the true one is waited for. */
+    /**
+     * Returns whether a response matches the query (RFC 5452, section 9.1). A response that does not match may be spoofed, so it is ignored while waiting for the real one.
+     */
     private boolean fits(DnsResponse response, int id) {
         return response.id() == id
                 && (response.question() == null
@@ -138,7 +142,9 @@ final class Exchange {
         done.accept(answer);
     }
 
-    /** A query that has come round waits for itself, so a loop looks like silence. */
+    /**
+     * Sends a loop-detection query to a server that timed out. A query that loops back to this node waits for its own answer, so a forwarding loop looks like a timeout.
+     */
     private void probe(Upstream upstream) {
         var name = upstream.probe(asked.question().name());
         if (name != null) {

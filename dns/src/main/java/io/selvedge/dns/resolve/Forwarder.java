@@ -18,14 +18,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers names of others: from its cache, from upstreams, or with what these said last (RFC 8767).
- * Equal questions share one exchange.
+ * Resolves names outside the node's own DNS zones from the cache or through upstream servers. If the upstream servers fail, it serves expired answers (RFC 8767). Concurrent identical questions share one upstream lookup.
  */
 final class Forwarder {
-    /** So long a client waits for a fresh answer where there is a stale one. */
+    /**
+     * The time for which a client waits for a fresh answer before it gets a stale one, if the cache has one.
+     */
     static final long STALE_AFTER_MILLIS = 1_800;
 
-    /** After a failure, upstreams are not asked the same so soon (RFC 9520). */
+    /**
+     * The time after a failed lookup during which the same question is not sent upstream again (RFC 9520).
+     */
     static final long QUIET_MILLIS = 5_000;
 
     private static final WireAnswer FAILURE = WireAnswer.empty(Rcode.SERVFAIL);
@@ -39,7 +42,9 @@ final class Forwarder {
     private final Map<IpAddress, Integer> waitingOf = new HashMap<>();
     private int waiting;
 
-    /** Is told exactly once, perhaps at once. */
+    /**
+     * Receives the answer to a forwarded question. It is called exactly once, possibly synchronously.
+     */
     @FunctionalInterface
     interface Listener {
         void heard(WireAnswer answer, Origin origin);
@@ -84,8 +89,7 @@ final class Forwarder {
     }
 
     /**
-     * Fresh, or not too old. Absences too: a pod asks for both families and along its search path,
-     * and may give up at one failure.
+     * Returns the cache entry if it is fresh or still within the serve-stale period, and otherwise null. Negative answers are also served stale, because a pod queries both IP families and every search domain, and may give up after a single failure.
      */
     private @Nullable Kept usable(Asked asked) {
         var kept = cache.get(asked);

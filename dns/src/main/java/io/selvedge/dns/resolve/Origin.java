@@ -4,13 +4,17 @@ package io.selvedge.dns.resolve;
 
 import java.util.Locale;
 
-/** Where a response has come from. */
+/**
+ * The source of a DNS response.
+ */
 public enum Origin {
     ZONE,
     CACHE,
     STALE,
     UPSTREAM,
-    /** The server's own word on a query that it cannot, or will not, answer. */
+    /**
+     * An error that this server generated because it cannot or will not answer the query.
+     */
     SERVER;
 
     @Override

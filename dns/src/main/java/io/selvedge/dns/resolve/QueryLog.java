@@ -10,7 +10,9 @@ import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The last responses, kept only while somebody looks at them. Owned by the responder's thread. */
+/**
+ * Records the most recent DNS responses, but only while a reader keeps polling the log. Must be used only on the responder's thread.
+ */
 public final class QueryLog {
     private static final int ENTRIES_MAX = 500;
     private static final long LOOK_MILLIS = 3_000;
@@ -22,10 +24,9 @@ public final class QueryLog {
     private long next;
 
     /**
-     * One response.
-     *
-     * @param number grows by one with each, so that a gap shows
-     * @param question null where none could be read
+     * One logged DNS response.
+     * @param number a sequence number that increases by one per response, so that a reader can detect missed entries
+     * @param question the question; null if it could not be parsed
      */
     public record Entry(
             long number,
@@ -39,7 +40,9 @@ public final class QueryLog {
         this.outside = outside;
     }
 
-    /** Those from a number on; has more kept for some seconds. */
+    /**
+     * Returns the entries from the given sequence number on, and enables logging for the next three seconds.
+     */
     public List<Entry> from(long number) {
         expire();
         watched = true;

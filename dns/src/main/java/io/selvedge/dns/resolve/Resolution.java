@@ -10,11 +10,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * An answer with its reasons, for people.
- *
- * @param question the one that was answered, of those that a pod would try
- * @param endpoints that were looked at, also those that are left out
- * @param upstreams those for its name or its alias; none where the answer is all ours
+ * A DNS answer with an explanation for the operator.
+ * @param question the question that was answered, out of those that a pod would try along its search path
+ * @param endpoints the Service endpoints that were considered, including those omitted from the answer
+ * @param upstreams the state of the upstream servers for the name or its CNAME target; empty if the answer came entirely from the node's own zones
  */
 public record Resolution(
         Question question,

@@ -10,13 +10,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How a node answers, beyond its zones.
- *
- * @param forwards the upstreams of some zones; the root's, if any, take the place of the host's
- * @param stale for how long after its time an answer is given when no upstream has one (RFC 8767)
- * @param lastKnownGood whether that goes for a name, too, of which upstreams now say that it is not
- * @param podRate responses by UDP in a second to one pod; 0 for any number
- * @param strangerRate the same to one network of strangers, a /24 or a /56
+ * The settings of a node's DNS resolver: zones, forwarding, stale answers and rate limits.
+ * @param forwards the upstream servers for specific zones; an entry for the root zone replaces the host's name servers
+ * @param serveStale the time after expiry during which a cached answer is served if no upstream server answers (RFC 8767)
+ * @param lastKnownGood whether a stale positive answer is also served when the upstream servers now return a negative answer
+ * @param podRate the maximum number of UDP responses per second to one pod; 0 for no limit
+ * @param externalRate the maximum number of UDP responses per second to one external network (a /24 or /56); 0 for no limit
  */
 public record ResolveSettings(
         ZoneSettings zones,

@@ -7,26 +7,33 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The world of a {@link Responder}. All is called, and calls back, on the responder's thread, and
- * never from within the call.
+ * Provides a {@link Responder} with a clock, randomness, timers and upstream sockets. All calls and callbacks run on the responder's thread, and a callback never runs before the call that registered it has returned.
  */
 public interface ResolverIo {
-    /** Ends what was begun; nothing is called back after it. May be run more than once. */
+    /**
+     * A handle for cancelling a timer or an upstream query. No callback runs after cancellation, and cancelling more than once is allowed.
+     */
     interface Begun {
         void end();
     }
 
-    /** Of a clock that never jumps. */
+    /**
+     * Returns the time in milliseconds on a monotonic clock.
+     */
     long millis();
 
-    /** That nobody can guess. */
+    /**
+     * Returns a cryptographically secure random number.
+     */
     long random();
 
+/**
+     * Schedules a task to run once after the given delay in milliseconds.
+     */
     Begun after(long millis, Runnable task);
 
     /**
-     * Sends a query from a port of its own; {@code heard} gets whatever comes back, and null when
-     * nothing can.
+     * Sends a query to an upstream server from a new source port. {@code onResponse} receives every message that comes back, or null if the socket fails or closes.
      */
     Begun ask(
             InetSocketAddress upstream,

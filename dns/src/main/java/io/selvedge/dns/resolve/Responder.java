@@ -21,8 +21,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers queries. Own pods get all names. Strangers get those of {@code global}, and by UDP never
- * more bytes than they have sent, unless a cookie proves their address. Owned by one thread.
+ * Answers DNS queries. Local pods can resolve any name, while external clients can resolve only names in the {@code global} zone. To prevent amplification attacks, a UDP response to an external client is never larger than the query, unless a DNS cookie verifies the client's address. Not thread-safe.
  */
 public final class Responder {
     private static final WireAnswer REFUSAL = WireAnswer.empty(Rcode.REFUSED);
@@ -51,7 +50,9 @@ public final class Responder {
         this.zones = new Zones(settings.zones(), facts);
     }
 
-    /** From the next query on. */
+    /**
+     * Replaces the data from which the local zones are answered, starting with the next query.
+     */
     public void believe(ServiceFacts facts) {
         zones = new Zones(settings.zones(), facts);
         table.clear();
@@ -66,8 +67,7 @@ public final class Responder {
     }
 
     /**
-     * Takes so many of the query's bytes, whatever they are. Sends at most one response, now or
-     * within seconds; the query may be filled anew at once.
+     * Handles the first {@code size} bytes of the query buffer, which may contain arbitrary data. Sends at most one response, either immediately or within a few seconds. The caller may reuse the buffer as soon as this method returns.
      */
     public void respond(DnsQuery query, int size, DnsClient asker) {
         var fault = query.read(size);
@@ -92,8 +92,7 @@ public final class Responder {
     }
 
     /**
-     * Of a stranger's excess, each second one is sent to TCP: so whose address is forged can still
-     * ask.
+     * Applies the response rate limit. Every second excess query from an external client gets a truncated response, so that a client whose address is being spoofed can still retry over TCP.
      */
     private boolean isWithinRate(DnsQuery query, DnsClient asker) {
         var client = asker.client();
@@ -134,7 +133,9 @@ public final class Responder {
                 : zones.searched(question.name());
     }
 
-    /** An alias of ours is answered whatever becomes of its target. */
+    /**
+     * Forwards a question, or the target of a local CNAME, upstream. A local CNAME record is returned even if its target cannot be resolved.
+     */
     private void forward(
             Asked asked, @Nullable ZoneAnswer ours, IpAddress client, Forwarder.Listener listener) {
         var target = ours == null ? null : ours.alias();
@@ -180,8 +181,7 @@ public final class Responder {
     }
 
     /**
-     * Answers the first of some questions that is not ours or has a name, else the last, as for an
-     * own pod; tells of it now or within seconds.
+     * Resolves a name as for a local pod, and passes the explanation to the callback immediately or within a few seconds. It uses the first of the questions that is forwarded or whose name exists in a local zone, and otherwise the last question.
      */
     public void explain(List<Question> tried, Consumer<Resolution> told) {
         var question = tried.getFirst();
@@ -219,7 +219,7 @@ public final class Responder {
                                         answer.sections(question.name()),
                                         origin,
                                         ours == null
-                                                ? "it is in none of this node's zones, and forwarded"
+                                                ? "the name is not in a zone of this node, so the" + " query is forwarded upstream"
                                                 : ours.rule(),
                                         List.of(),
                                         states));

@@ -5,8 +5,7 @@ package io.selvedge.dns.resolve;
 import java.util.Arrays;
 
 /**
- * How many responses each pod, and each network of strangers, has had in this second. Its memory is
- * fixed: those who share a place share a limit.
+ * Counts the DNS responses to each local pod and each external network in the current second, for rate limiting. It uses a fixed-size hash table, so clients that hash to the same bucket share a limit.
  */
 final class ResponseRates {
     private static final int PLACES = 1 << 12;
@@ -21,7 +20,9 @@ final class ResponseRates {
         this.salt = outside.random() | 1;
     }
 
-    /** Counts one, and gives its number, from 1. */
+    /**
+     * Counts one response and returns the client's total for the current second, starting at 1.
+     */
     int count(DnsClient.Client client) {
         long now = outside.millis() / 1_000;
         if (now != second) {

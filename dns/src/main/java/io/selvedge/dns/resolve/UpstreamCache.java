@@ -14,8 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What upstreams have said, also after its time. Names that do not exist have a room of their own,
- * so that a storm of them drives out none that do.
+ * Caches answers from upstream DNS servers, including expired ones that can be served stale. Names that do not exist use a separate partition, so that a flood of such queries cannot evict existing names.
  */
 final class UpstreamCache {
     private static final int TTL_MAX = 3_600;
@@ -24,14 +23,18 @@ final class UpstreamCache {
     private final Room found = new Room(2 << 20);
     private final Room missing = new Room(1 << 19);
 
-    /** An answer, and when it came. */
+    /**
+     * A cached answer with its arrival time and lifetime in milliseconds.
+     */
     static final class Kept {
         final WireAnswer answer;
         final boolean positive;
         final long at;
         final long millis;
 
-        /** Until then, nobody is asked for a newer one. */
+        /**
+         * The time before which the upstream servers are not queried for a fresh answer.
+         */
         long quietUntil = Long.MIN_VALUE;
 
         Kept(WireAnswer answer, boolean positive, long at, long millis) {
@@ -45,7 +48,9 @@ final class UpstreamCache {
             return answer.rcode() == Rcode.SERVFAIL;
         }
 
-        /** With TTLs that are bounded; an absence without an SOA record is stale at once. */
+        /**
+         * Creates a cache entry with capped TTLs. A negative answer without an SOA record expires immediately.
+         */
         static Kept of(Question question, Sections sections, long now) {
             boolean positive =
                     sections.rcode() == Rcode.NOERROR
@@ -82,13 +87,15 @@ final class UpstreamCache {
     void put(Asked asked, Kept kept) {
         if (kept.positive && kept.millis == 0) {
             return;
-        } // For this once (RFC 8767, 7).
+        } // An answer with TTL 0 must not be cached (RFC 8767, section 7).
         found.remove(asked);
         missing.remove(asked);
         (kept.answer.rcode() == Rcode.NOERROR ? found : missing).add(asked, kept);
     }
 
-    /** So many bytes, of which the least recently used go first. */
+    /**
+     * A cache partition with a size limit in bytes and least-recently-used eviction.
+     */
     private static final class Room {
         private final LinkedHashMap<Asked, Kept> entries = new LinkedHashMap<>(16, 0.75f, true);
         private int free;

@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The servers that know other names, and how each fares. Owned by the responder's thread. */
+/**
+ * Tracks the upstream DNS servers and their health. Must be used only on the responder's thread.
+ */
 public final class Upstreams {
     private static final int FAILURES = 2;
     private static final long DOWN_MILLIS = 30_000;
@@ -24,12 +26,18 @@ public final class Upstreams {
     private final Map<InetSocketAddress, Upstream> known = new HashMap<>();
     private List<InetSocketAddress> ofHost = List.of();
 
-    /** From the best to the worst. */
+    /**
+     * The states of an upstream DNS server, from best to worst.
+     */
     public enum State {
         UP,
-        /** It is asked after the others. */
+        /**
+         * The server has failed repeatedly and is queried only after the others.
+         */
         DOWN,
-        /** It sends our queries back to us, and is not asked. */
+        /**
+         * The server forwards this node's queries back to this node, so it is not queried.
+         */
         LOOPS;
 
         @Override
@@ -38,7 +46,9 @@ public final class Upstreams {
         }
     }
 
-    /** One server. */
+    /**
+     * The state of one upstream DNS server.
+     */
     final class Upstream {
         private final InetSocketAddress address;
         private int failures;
@@ -71,7 +81,9 @@ public final class Upstreams {
             failedAt = outside.millis();
         }
 
-        /** A name that nobody else asks for, if it is time to see whether that comes back. */
+        /**
+         * Returns a unique random name for detecting a forwarding loop, or null if the server was checked within the last minute.
+         */
         @Nullable DomainName probe(DomainName asked) {
             if (outside.millis() < probeDue) {
                 return null;
@@ -89,13 +101,17 @@ public final class Upstreams {
         this.outside = outside;
     }
 
-    /** Takes those of the host's resolv.conf. */
+    /**
+     * Sets the default upstream servers, which come from the host's resolv.conf.
+     */
     public void ofHost(List<InetSocketAddress> servers) {
         ofHost = List.copyOf(servers);
         known.keySet().retainAll(all());
     }
 
-    /** Who may be asked for a name, in their order but for those that are down. */
+    /**
+     * Returns the usable upstream servers for a name in their configured order, except that servers that are down come last.
+     */
     List<Upstream> of(DomainName name) {
         return named(name).stream()
                 .map(this::upstream)
@@ -104,17 +120,23 @@ public final class Upstreams {
                 .toList();
     }
 
-    /** As they are set for a name. */
+    /**
+     * Returns the addresses of the upstream servers that are configured for a name.
+     */
     public List<InetSocketAddress> named(DomainName name) {
         return forwards.getOrDefault(zoneOf(name), ofHost);
     }
 
-    /** Whether its zone has some of its own. */
+    /**
+     * Returns whether the name is in a zone that has its own upstream servers.
+     */
     boolean hasOwn(DomainName name) {
         return !zoneOf(name).equals(DomainName.ROOT);
     }
 
-    /** Whether it is one of our own probes, whose upstream loops then. */
+    /**
+     * Returns whether the name is one of this node's loop-detection names. If so, the server to which it was sent is marked as looping.
+     */
     boolean isProbe(DomainName name) {
         for (var each : known.values()) {
             if (name.equals(each.probe)) {

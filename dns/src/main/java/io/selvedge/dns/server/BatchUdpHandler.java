@@ -18,9 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers the datagrams of one socket when Netty's epoll says that some have come: one call takes
- * them, and one sends their responses. A channel would do the same with a dozen objects for each,
- * which costs an edge's compiler a quarter more time.
+ * Answers UDP DNS queries in batches. When Netty's epoll loop signals that the socket is readable, one system call receives the waiting queries and another sends the responses. A Netty channel would create about a dozen objects per query, which costs about 25% more JIT compilation time on an edge.
  */
 final class BatchUdpHandler implements EpollIoHandle, Sockets.Listening {
     private static final Logger LOG = LoggerFactory.getLogger(BatchUdpHandler.class);
@@ -39,8 +37,10 @@ final class BatchUdpHandler implements EpollIoHandle, Sockets.Listening {
         this.open = open;
     }
 
-    /** On the loop's thread; {@code shared} is SO_REUSEADDR. */
-    static BatchUdpHandler open(
+    /**
+     * Opens and binds the socket. Must be called on the event loop thread. {@code shared} enables SO_REUSEADDR.
+     */
+    static BatchUdpHandler bind(
             DnsServer.Door door, boolean shared, ClientAdmission reception, IoEventLoop loop)
             throws IOException {
         var opened =
@@ -77,7 +77,7 @@ final class BatchUdpHandler implements EpollIoHandle, Sockets.Listening {
                     reception.take(in.read(i, reception.desk()), new Sender(peer, client));
                 }
             } catch (RuntimeException bug) {
-                LOG.error("a query is not answered", bug);
+                LOG.error("failed to answer a DNS query", bug);
             }
         }
         reading = false;
@@ -92,7 +92,7 @@ final class BatchUdpHandler implements EpollIoHandle, Sockets.Listening {
         try {
             socket.close();
         } catch (IOException lost) {
-            LOG.debug("a socket is not closed", lost);
+            LOG.debug("failed to close a DNS socket", lost);
         }
     }
 
@@ -122,7 +122,7 @@ final class BatchUdpHandler implements EpollIoHandle, Sockets.Listening {
 
         @Override
         public void send(byte[] response, int size) {
-            // Once it is closed, its number may be another file's.
+            // After the socket is closed, its descriptor may be reused for another file.
             if (socket.isOpen() && (!out.add(peer, response, size) || !reading)) {
                 out.send(socket.intValue());
             }

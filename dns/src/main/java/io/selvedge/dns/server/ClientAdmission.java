@@ -20,8 +20,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all doors of a server share: who may ask, and how many connections each has. Owned by the
- * server's thread.
+ * Decides which clients may query the DNS server, limits their TCP connections, and passes their queries to the responder. It is shared by all listeners and must be used only on the server's thread.
  */
 final class ClientAdmission {
     private static final int KNOWN_MAX = 1_024;
@@ -38,7 +37,9 @@ final class ClientAdmission {
         this.counts = counts;
     }
 
-    /** Who is no stranger from now on. */
+    /**
+     * Sets the prefixes whose addresses are accepted as local clients.
+     */
     void admit(List<Cidr> prefixes) {
         if (!prefixes.equals(admitted)) {
             admitted = prefixes;
@@ -46,7 +47,9 @@ final class ClientAdmission {
         }
     }
 
-    /** Null for whom this door is not. */
+    /**
+     * Returns the client with the given source address, or null if the listener is only for local clients and the address is not local.
+     */
     @Nullable Client client(byte[] address, boolean open) {
         var sender = Bytes.of(address);
         var known = open ? null : own.get(sender);
@@ -68,7 +71,9 @@ final class ClientAdmission {
         return client;
     }
 
-    /** Whether there is room for another connection; strangers take none of that of pods. */
+    /**
+     * Registers a TCP connection, or returns false if a connection limit is reached. Local and external clients have separate limits.
+     */
     boolean connect(Client client) {
         long ofKind = connected.stream().filter(each -> each.own() == client.own()).count();
         int ofClient = Collections.frequency(connected, client);
@@ -84,19 +89,25 @@ final class ClientAdmission {
         connected.remove(client);
     }
 
-    /** Answers the message that has so many of the next bytes. */
+    /**
+     * Answers the query in the next {@code size} bytes of the buffer.
+     */
     void take(ByteBuf bytes, int size, DnsClient asker) {
         int read = Math.min(size, DnsQuery.SIZE_MAX);
         bytes.getBytes(bytes.readerIndex(), query.bytes(), 0, read);
         take(read, asker);
     }
 
-    /** Where a door lays the next message. */
+    /**
+     * Returns the buffer into which a listener writes the next query.
+     */
     byte[] desk() {
         return query.bytes();
     }
 
-    /** Answers the one of so many bytes that lies there. */
+    /**
+     * Answers the query in the first {@code size} bytes of {@link #queryBuffer}.
+     */
     void take(int size, DnsClient asker) {
         responder.respond(query, size, asker);
     }

@@ -26,8 +26,7 @@ import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /**
- * The name server of a node, on a thread of its own. It listens from the first {@link #serve} on.
- * Thread-safe; nothing blocks but {@link #close}.
+ * The DNS server of a node. It runs on its own thread and starts listening with the first call to {@link #serve}. Thread-safe; only {@link #close} blocks.
  */
 public final class DnsServer implements AutoCloseable {
     private static final long LOOK_SECONDS = 5;
@@ -42,26 +41,23 @@ public final class DnsServer implements AutoCloseable {
     private Set<Door> wanted = Set.of();
 
     /**
-     * How it is run.
-     *
-     * @param resolvConf the host's
-     * @param batching off takes the JDK's sockets, as where Netty's library cannot be loaded
-     * @param idle for how long a connection may go without a query
+     * The settings of the DNS server.
+     * @param resolvConf the path of the host's resolv.conf
+     * @param batching whether to use native epoll with batched UDP I/O; the JDK's sockets are used if this is false or Netty's native library cannot be loaded
+     * @param idle the time after which a TCP connection without queries is closed
      */
     public record Settings(
             ResolveSettings resolve, Path resolvConf, boolean batching, Duration idle) {}
 
     /**
-     * Where it listens, by UDP and TCP.
-     *
-     * @param open whether for strangers, in Fab-DNS's role; else for own pods and the host
+     * An address on which the DNS server listens over UDP and TCP.
+     * @param external whether the endpoint serves external clients, as FabEdge's Fab-DNS does; otherwise it serves only local pods and the host
      */
     public record Door(InetSocketAddress address, boolean open) {}
 
     /**
-     * How it fares.
-     *
-     * @param closed why it does not listen at some doors; it goes on trying
+     * The status of the DNS server.
+     * @param bindErrors the error for each endpoint on which the server cannot listen; the server keeps retrying
      */
     public record Condition(
             Map<Door, String> closed,
@@ -69,7 +65,8 @@ public final class DnsServer implements AutoCloseable {
             boolean batching) {}
 
     /**
-     * @param watcher told when its doors have changed, and every few seconds; must not block
+     * Creates a server that does not listen yet.
+     * @param watcher receives the status when the endpoints change and every five seconds; it must not block
      */
     public DnsServer(
             Settings settings, ServiceFacts facts, BiConsumer<DnsServer, Condition> watcher) {
@@ -85,7 +82,9 @@ public final class DnsServer implements AutoCloseable {
                                 this::look, LOOK_SECONDS, LOOK_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Answers by these facts from now on, at these doors and no others. */
+    /**
+     * Updates the data from which queries are answered, and listens on exactly the given endpoints. The change is applied asynchronously.
+     */
     public void serve(ServiceFacts facts, Set<Door> doors) {
         sockets.loop()
                 .execute(() -> {
@@ -111,7 +110,9 @@ public final class DnsServer implements AutoCloseable {
         return counts;
     }
 
-    /** As {@link Responder#explain}. */
+    /**
+     * Runs {@link Responder#explain} on the server's thread.
+     */
     public CompletableFuture<Resolution> explain(List<Question> tried) {
         var told = new CompletableFuture<Resolution>();
         return CompletableFuture.runAsync(
@@ -119,7 +120,9 @@ public final class DnsServer implements AutoCloseable {
                 .thenCompose(_ -> told);
     }
 
-    /** As {@link QueryLog#from}. */
+    /**
+     * Runs {@link QueryLog#from} on the server's thread.
+     */
     public CompletableFuture<List<QueryLog.Entry>> log(long from) {
         return CompletableFuture.supplyAsync(() -> responder.log().from(from), sockets.loop());
     }
@@ -144,7 +147,7 @@ public final class DnsServer implements AutoCloseable {
         for (var door : wanted) {
             var channels = listening.computeIfAbsent(door, _ -> new ArrayList<>());
             try {
-                // Where another has the port of TCP, datagrams are answered all the same.
+                // UDP is still served if another program is using the TCP port.
                 if (channels.isEmpty()) {
                     channels.add(sockets.listenUdp(door, reception));
                 }

@@ -24,8 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers one connection (RFC 7766): queries may follow each other without waiting, and are
- * answered as they are ready. It reads no further while its client does not.
+ * Answers DNS queries on one TCP connection (RFC 7766). Queries may be pipelined, and responses are sent as they become ready. Reading pauses while the client does not read its responses.
  */
 final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
     private static final Logger LOG = LoggerFactory.getLogger(DnsTcpHandler.class);
@@ -42,7 +41,8 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
     private boolean ended;
 
     /**
-     * @param idle after so long without a whole query, it is closed
+     * Creates the handler for an admitted connection.
+     * @param idle the time without a complete query after which the connection is closed
      */
     private DnsTcpHandler(
             ClientAdmission reception, Channel channel, Client client, Duration idle) {
@@ -52,7 +52,9 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
         this.idleNanos = idle.toNanos();
     }
 
-    /** The door of a connection, or what closes it. */
+    /**
+     * Returns the handler for a new connection. If the client is not admitted, the returned handler closes the connection.
+     */
     static ChannelHandler of(
             ClientAdmission reception, Channel channel, boolean open, Duration idle) {
         var client =
@@ -114,8 +116,7 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
     }
 
     /**
-     * Not after the client's last word: Netty's epoll has forgotten the socket then, and fails to
-     * wait for it again.
+     * Pauses or resumes reading depending on whether the channel is writable. Does nothing after the client has closed its side, because Netty's epoll has then deregistered the socket and would fail to poll it again.
      */
     private void pace() {
         if (!ended) {
@@ -123,7 +124,9 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
         }
     }
 
-    /** The decoder's own would ask for more, whether or not there is room. */
+    /**
+     * Flushes the responses. The inherited implementation would request more input even when the channel is not writable.
+     */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         discardSomeReadBytes();
@@ -157,7 +160,7 @@ final class DnsTcpHandler extends ByteToMessageDecoder implements DnsClient {
                         ? LOG.atDebug()
                         : LOG.atError())
                 .setCause(cause)
-                .log("a connection is ended");
+                .log("closing a DNS TCP connection after an error");
         var _ = context.close();
     }
 

@@ -11,7 +11,9 @@ import java.net.InetSocketAddress;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers the datagrams of one of the JDK's sockets, one by one. */
+/**
+ * Answers UDP DNS queries one at a time on a JDK socket. Used when batched I/O is disabled or unavailable.
+ */
 final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
     private static final Logger LOG = LoggerFactory.getLogger(DnsUdpHandler.class);
 
@@ -19,7 +21,8 @@ final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
     private final boolean open;
 
     /**
-     * @param open whether it is for strangers
+     * Creates the handler for one socket.
+     * @param external whether the socket serves external clients
      */
     DnsUdpHandler(ClientAdmission reception, boolean open) {
         this.reception = reception;
@@ -37,12 +40,14 @@ final class DnsUdpHandler extends SimpleChannelInboundHandler<DatagramPacket> {
         }
     }
 
-    /** As when no route leads to a sender; the socket goes on. */
+    /**
+     * Logs an error, such as a missing route to a client, and leaves the socket open.
+     */
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         (cause instanceof IOException ? LOG.atDebug() : LOG.atError())
                 .setCause(cause)
-                .log("a query is not answered");
+                .log("failed to answer a DNS query");
     }
 
     private record Sender(

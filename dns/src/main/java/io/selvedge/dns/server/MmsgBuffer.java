@@ -14,16 +14,19 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Datagrams that one call of recvmmsg(2) takes, or one of sendmmsg(2) sends, in the memory that
- * 64-bit Linux wants for that. Owned by one thread.
+ * A native buffer for a batch of datagrams that are received with one recvmmsg(2) call or sent with one sendmmsg(2) call. It uses the struct layouts of 64-bit Linux. Not thread-safe.
  */
 final class MmsgBuffer {
     static final int PLACES = 32;
 
-    /** Of sockaddr_in6. */
+    /**
+     * The size of {@code struct sockaddr_in6} in bytes.
+     */
     private static final int PEER_MAX = 28;
 
-    /** Of mmsghdr; these are the places of its fields. */
+    /**
+     * The size of {@code struct mmsghdr} in bytes. The following constants are the offsets of its fields.
+     */
     private static final int HEADER = 64;
 
     private static final int PEER_SIZE = 8;
@@ -31,14 +34,16 @@ final class MmsgBuffer {
     private static final int VECTOR_COUNT = 24;
     private static final int RECEIVED = 56;
 
-    /** Each header has a place behind them all: an iovec, the peer, the datagram. */
+    /**
+     * The offset of {@code iov_len} in a slot. After the array of headers, each datagram has a slot that contains an iovec, the peer address and the payload.
+     */
     private static final int CAPACITY = 8;
 
     private static final int PEER = 16;
     private static final int DATAGRAM = 48;
     private static final int MSG_DONTWAIT = 0x40;
 
-    @SuppressWarnings("restricted") // nodes are started with native access
+    @SuppressWarnings("restricted") // nodes run with native access enabled
     private static final MethodHandle CALL =
             Linker.nativeLinker()
                     .downcallHandle(
@@ -57,7 +62,8 @@ final class MmsgBuffer {
     private int count;
 
     /**
-     * @param size of the largest datagram, a multiple of 8; of a larger one the rest is lost
+     * Allocates the buffer.
+     * @param size the maximum datagram size in bytes, a multiple of 8; larger datagrams are truncated
      */
     MmsgBuffer(int size) {
         this.stride = DATAGRAM + size;
@@ -74,19 +80,25 @@ final class MmsgBuffer {
         }
     }
 
-    /** Takes those that wait at a socket, always the same one, and gives how many. */
+    /**
+     * Receives the waiting datagrams without blocking and returns their number. A buffer must always be used with the same socket.
+     */
     int receive(int socket) {
         return Math.max(0, call(RECVMMSG, socket, 0, PLACES));
     }
 
-    /** Copies one that was received, and gives its size. */
+    /**
+     * Copies a received datagram into the array and returns its size in bytes.
+     */
     int read(int index, byte[] into) {
         int size = memory.getInt(index * HEADER + RECEIVED);
         memory.get(place(index) + DATAGRAM, into, 0, size);
         return size;
     }
 
-    /** Its sender, as a sockaddr. */
+    /**
+     * Returns the sender of a received datagram as a raw {@code sockaddr}.
+     */
     byte[] peer(int index) {
         var peer = new byte[memory.getInt(index * HEADER + PEER_SIZE)];
         memory.get(place(index) + PEER, peer);
@@ -99,7 +111,9 @@ final class MmsgBuffer {
                 : Arrays.copyOfRange(peer, 4, 8);
     }
 
-    /** Whether there is room for another. */
+    /**
+     * Queues a datagram for sending, and returns whether there is room for another.
+     */
     boolean add(byte[] peer, byte[] datagram, int size) {
         memory.putInt(count * HEADER + PEER_SIZE, peer.length).put(place(count) + PEER, peer);
         memory.putLong(place(count) + CAPACITY, size)
@@ -107,7 +121,9 @@ final class MmsgBuffer {
         return ++count < PLACES;
     }
 
-    /** Sends what was added. One that the kernel does not take is lost, and holds up no other. */
+    /**
+     * Sends the queued datagrams. A datagram that the kernel rejects is dropped and does not block the others.
+     */
     void send(int socket) {
         for (int sent = 0; sent < count; ) {
             sent += Math.max(1, call(SENDMMSG, socket, sent, count - sent));
@@ -133,7 +149,7 @@ final class MmsgBuffer {
         } catch (RuntimeException | Error unchecked) {
             throw unchecked;
         } catch (Throwable never) {
-            throw new LinkageError("a call of libc", never);
+            throw new LinkageError("unexpected checked exception from a libc call", never);
         }
     }
 }

@@ -14,14 +14,18 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The servers that the host's resolv.conf(5) names. The file is only read. */
+/**
+ * Reads the name servers from the host's resolv.conf(5), and parses and formats name server addresses. The file is never modified.
+ */
 public final class NameServers {
     public static final int PORT = 53;
     private static final int SIZE_MAX = 64 << 10;
 
     private NameServers() {}
 
-    /** Null while the file cannot be read, as when it is being replaced. */
+    /**
+     * Returns the name servers listed in the file, or null if it cannot be read, for example while it is being replaced.
+     */
     static @Nullable List<InetSocketAddress> read(Path file) {
         try (var in = Files.newInputStream(file)) {
             var servers = new ArrayList<InetSocketAddress>();
@@ -33,7 +37,7 @@ public final class NameServers {
                 if (words.length > 1 && words[0].equals("nameserver")) {
                     try {
                         servers.add(new InetSocketAddress(InetAddress.ofLiteral(words[1]), PORT));
-                    } catch (IllegalArgumentException noAddress) { // libc passes over it, too
+                    } catch (IllegalArgumentException noAddress) { // libc also ignores an invalid address
                     }
                 }
             }
@@ -44,8 +48,8 @@ public final class NameServers {
     }
 
     /**
-     * Of {@code 10.0.0.1}, {@code 10.0.0.1:5353} or {@code [fd00::1]:5353}; else an {@link
-     * IllegalArgumentException}.
+     * Parses an address such as {@code 10.0.0.1}, {@code 10.0.0.1:5353} or {@code [fd00::1]:5353}. The default port is 53.
+     * @throws IllegalArgumentException if the text is not a valid address
      */
     public static InetSocketAddress parse(String text) {
         var withPort = Pattern.compile("([^:]+|\\[.+]):([0-9]{1,5})").matcher(text);
@@ -56,7 +60,9 @@ public final class NameServers {
                 : new InetSocketAddress(IpAddress.parse(text).toInetAddress(), PORT);
     }
 
-    /** What {@link #parse} takes. */
+    /**
+     * Formats an address in the syntax that {@link #parse} accepts.
+     */
     public static String text(InetSocketAddress server) {
         var host = server.getAddress().getHostAddress();
         return (host.contains(":") ? "[" + host + "]" : host) + ":" + server.getPort();

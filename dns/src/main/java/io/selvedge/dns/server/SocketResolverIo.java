@@ -17,9 +17,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The real world of a responder. */
+/**
+ * The production {@link ResolverIo}, which uses Netty sockets, the system's monotonic clock and {@link SecureRandom}.
+ */
 final class SocketResolverIo implements ResolverIo {
-    /** Some servers send more than they were told. */
+    /**
+     * The receive buffer size for upstream UDP responses. Some servers exceed the size advertised in the query.
+     */
     private static final int DATAGRAM_MAX = 4_096;
 
     private final Sockets sockets;
@@ -56,7 +60,9 @@ final class SocketResolverIo implements ResolverIo {
         return call;
     }
 
-    /** One query on a socket of its own, whose port the kernel draws. */
+    /**
+     * One upstream query on its own socket, with a source port chosen by the kernel.
+     */
     private final class Call extends SimpleChannelInboundHandler<Object> implements Begun {
         private final Consumer<byte @Nullable []> heard;
         private @Nullable Channel channel;

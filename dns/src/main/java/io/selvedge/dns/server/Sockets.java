@@ -34,13 +34,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * One thread of Netty, and the sockets that it serves: by its native epoll(7), or else the JDK's.
+ * Owns the DNS server's Netty event loop thread and creates its sockets. It uses native epoll(7) if available and enabled, and otherwise the JDK's NIO.
  */
 final class Sockets implements AutoCloseable {
     private static final int PAGE = 8 << 10;
     static final int RECEIVE_BUFFER = 1 << 20;
 
-    /** Netty's own takes 4 MB at a time; this one 256 kB. */
+    /**
+     * A buffer allocator with 256 kB chunks. Netty's default allocator reserves 4 MB at a time.
+     */
     private final ByteBufAllocator allocator =
             new PooledByteBufAllocator(true, 0, 1, PAGE, 5, 64, 4, false);
 
@@ -48,13 +50,16 @@ final class Sockets implements AutoCloseable {
     private final MultiThreadIoEventLoopGroup group;
     private final IoEventLoop loop;
 
-    /** A socket that listens. */
+    /**
+     * A handle for closing a listening socket.
+     */
     interface Listening {
         void end();
     }
 
     /**
-     * @param batching whether epoll is taken where its library can be loaded
+     * Creates the event loop.
+     * @param batching whether to use epoll if Netty's native library can be loaded
      */
     Sockets(boolean batching) {
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
@@ -75,14 +80,16 @@ final class Sockets implements AutoCloseable {
         return loop;
     }
 
-    /** On the thread, as are those below. */
+    /**
+     * Opens a UDP listener. Like the methods below, it must be called on the event loop thread.
+     */
     Listening listenUdp(DnsServer.Door door, ClientAdmission reception) throws IOException {
         var at = door.address();
-        // Beside a dnsmasq of the host, which listens on all addresses; at a port of root's alone,
-        // or any user could take ours.
+        // Share the port with a dnsmasq on the host that listens on all addresses. Do this only for
+        // the privileged port 53, because any user could take over a shared unprivileged port.
         boolean shared = at.getPort() == NameServers.PORT;
         if (epoll) {
-            return BatchUdpHandler.open(door, shared, reception, loop);
+            return BatchUdpHandler.bind(door, shared, reception, loop);
         }
         var channel = datagrams(at, DnsQuery.SIZE_MAX);
         channel.config().setOption(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER);
@@ -90,7 +97,9 @@ final class Sockets implements AutoCloseable {
         return bind(register(channel, new DnsUdpHandler(reception, door.open())), at);
     }
 
-    /** {@code accepted} is given each connection before it is read. */
+    /**
+     * Opens a TCP listener. {@code accepted} supplies the handler for each new connection before any data is read.
+     */
     Listening listenTcp(InetSocketAddress at, Function<Channel, ChannelHandler> accepted)
             throws IOException {
         Channel channel =
@@ -127,7 +136,8 @@ final class Sockets implements AutoCloseable {
     }
 
     /**
-     * @param size of the largest datagram that is taken whole
+     * Creates an unbound UDP channel for the IP family of the given address.
+     * @param size the size in bytes of the largest datagram that is received without truncation
      */
     Channel datagrams(InetSocketAddress peer, int size) {
         Channel channel =

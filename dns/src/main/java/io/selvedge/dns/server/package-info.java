@@ -2,8 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * The sockets of the name server, on one thread of Netty: {@link io.selvedge.dns.server.DnsServer}.
- * Decides nothing about an answer.
+ * The network layer of the DNS server, which runs on a single Netty thread. The entry point is {@link io.selvedge.dns.server.DnsServer}. The content of responses is decided in other packages.
  */
 @NullMarked
 package io.selvedge.dns.server;

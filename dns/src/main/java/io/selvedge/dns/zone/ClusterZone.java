@@ -18,14 +18,18 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster's domain, by Kubernetes' DNS-Based Service Discovery, schema 1.1.0. */
+/**
+ * Answers DNS queries for the cluster domain according to the Kubernetes DNS-Based Service Discovery specification, schema version 1.1.0.
+ */
 record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
     private static final String SVC = "svc";
     private static final String POD = "pod";
-    private static final String NO_SUCH_NAME = "no name of the cluster has this form";
+    private static final String NO_SUCH_NAME = "the name does not match any name pattern of the cluster domain";
     private static final int WEIGHT = 100;
 
-    /** A port, and who listens on it. */
+    /**
+     * The target of an SRV record: a port, a host name and its addresses.
+     */
     private record Listener(int port, DomainName name, List<IpAddress> addresses, int priority) {}
 
     ZoneAnswer answer(ZoneQuestion asking) {
@@ -35,7 +39,7 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
         }
         if (path.equals(List.of("dns-version"))) {
             return asking.records(
-                    "the version of the specification",
+                    "the schema version of the Kubernetes DNS specification",
                     List.of(ResourceRecord.text(asking.question().name(), settings.ttl(), "1.1.0")),
                     List.of());
         }
@@ -49,14 +53,14 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
 
     private static ZoneAnswer pods(ZoneQuestion asking, List<String> path) {
         if (path.size() < 2) {
-            return asking.empty("names of pods lie below it");
+            return asking.empty("this name is only a parent of pod names");
         }
         var label = path.getLast();
         boolean v4 = label.matches("((0|[1-9][0-9]{0,2})-){3}(0|[1-9][0-9]{0,2})");
         try {
             return path.size() == 2 && (v4 || label.matches("[0-9a-f]*(-[0-9a-f]*){2,7}"))
                     ? asking.addresses(
-                            "a pod's name is its address, whether or not it runs",
+                            "a pod name resolves to the address that it contains," + " whether or not the pod exists",
                             List.of(IpAddress.parse(label.replace('-', v4 ? '.' : ':'))))
                     : asking.absent(NO_SUCH_NAME);
         } catch (IllegalArgumentException noAddress) {
@@ -65,23 +69,24 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
     }
 
     /**
-     * @param path namespace, service, and what lies below that
+     * Answers a query under {@code svc}.
+     * @param path the labels from right to left: the namespace, the Service, and any further labels
      */
     private ZoneAnswer services(ZoneQuestion asking, List<String> path) {
         if (path.size() < 2) {
             return path.isEmpty() || directory.hasNamespace(path.getFirst())
-                    ? asking.empty("names of Services lie below it")
-                    : asking.absent("no Service is in this namespace");
+                    ? asking.empty("this name is only a parent of Service names")
+                    : asking.absent("there is no Service in this namespace");
         }
         var service = directory.find(path.get(0), path.get(1));
         if (service == null) {
-            return asking.absent("this node knows no such Service");
+            return asking.absent("this node has no record of this Service");
         }
         var external = service.spec().options().externalName();
         if (!external.isEmpty()) {
             return path.size() == 2
                     ? alias(asking, external)
-                    : asking.absent("an ExternalName has no names below it");
+                    : asking.absent("an ExternalName Service has no subdomains");
         }
         if (path.size() == 2) {
             return service(asking, service);
@@ -90,7 +95,7 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
             var endpoints = service.endpoints(path.getLast());
             return asking.wants(DnsType.SRV)
                     ? servers(asking, service, service.spec().ports(), endpoints)
-                    : asking.endpoints("the ready endpoints of this hostname", endpoints);
+                    : asking.endpoints("the name resolves to the ready endpoints with this hostname", endpoints);
         }
         return ports(asking, service, path.subList(2, path.size()));
     }
@@ -98,7 +103,7 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
     private ZoneAnswer alias(ZoneQuestion asking, String external) {
         var target = DomainName.tryParse(external);
         if (target == null) {
-            return asking.absent("its externalName is no name");
+            return asking.absent("the Service's externalName is not a valid domain name");
         }
         var alias =
                 ResourceRecord.naming(
@@ -106,7 +111,7 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
         return new ZoneAnswer(
                 Sections.empty(Rcode.NOERROR).after(List.of(alias)),
                 0,
-                "an ExternalName is another name of " + target,
+                "the ExternalName Service is an alias for " + target,
                 List.of(),
                 asking.wants(DnsType.CNAME) ? null : target);
     }
@@ -117,13 +122,14 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
         }
         return service.isHeadless()
                 ? asking.endpoints(
-                        "a headless Service has the addresses of its ready endpoints",
+                        "a headless Service resolves to its ready endpoints",
                         service.endpoints(false))
-                : asking.addresses("a Service has its ClusterIPs", service.spec().clusterIps());
+                : asking.addresses("a Service resolves to its ClusterIPs", service.spec().clusterIps());
     }
 
     /**
-     * @param path protocol and port, as {@code _tcp} and {@code _http}
+     * Answers a query for a named port of a Service.
+     * @param path the protocol label and, optionally, the port label, such as {@code _tcp} and {@code _http}
      */
     private ZoneAnswer ports(
             ZoneQuestion asking, ServiceDirectory.Entry service, List<String> path) {
@@ -137,10 +143,10 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
                                         || path.getLast().equalsIgnoreCase("_" + port.name()))
                         .toList();
         if (ports.isEmpty() || path.size() > 2) {
-            return asking.absent("the Service has no port of this name and protocol");
+            return asking.absent("the Service has no port with this name and protocol");
         }
         return path.size() == 1
-                ? asking.empty("names of ports lie below it")
+                ? asking.empty("this name is only a parent of port names")
                 : servers(asking, service, ports);
     }
 
@@ -154,7 +160,7 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
                 ? asking.absent(NO_SUCH_NAME)
                 : servers(
                         asking,
-                        "a port of a Service is at its ClusterIPs",
+                        "a Service port is served at the Service's ClusterIPs",
                         ports.stream()
                                 .map(port ->
                                         new Listener(
@@ -162,7 +168,9 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
                                 .toList());
     }
 
-    /** The better ones have the lower priority, which clients of SRV try first. */
+    /**
+     * Returns the SRV records for a Service's endpoints. Preferred endpoints get lower priority values, which SRV clients try first.
+     */
     private ZoneAnswer servers(
             ZoneQuestion asking,
             ServiceDirectory.Entry service,
@@ -170,7 +178,7 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
             List<DnsEndpoint> endpoints) {
         var named = endpoints.stream().filter(DnsEndpoint::isNamed).toList();
         if (named.isEmpty()) {
-            return asking.absent("there is no ready endpoint").of(endpoints);
+            return asking.absent("the Service has no ready endpoint").of(endpoints);
         }
         var listeners = new ArrayList<Listener>();
         for (int i = 0, priority = 0; i < named.size(); i++) {
@@ -189,7 +197,7 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
                 }
             }
         }
-        return servers(asking, "each ready endpoint listens by its own name", listeners)
+        return servers(asking, "each ready endpoint has an SRV record with its own hostname", listeners)
                 .of(endpoints);
     }
 
@@ -212,7 +220,9 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
                         .toList());
     }
 
-    /** Null for an address that has no name here, and may have one elsewhere. */
+    /**
+     * Answers a reverse lookup, or returns null if the address is unknown and outside the cluster, so that the query can be forwarded.
+     */
     @Nullable ZoneAnswer reverse(Question question, IpAddress address) {
         var names = new ArrayList<@Nullable DomainName>();
         for (var service : directory.perhapsAt(address)) {
@@ -242,14 +252,16 @@ record ClusterZone(ZoneSettings settings, ServiceDirectory directory) {
         if (records.isEmpty()) {
             return directory.isOfCluster(address)
                     ? asking.absent(
-                            "no Service, and no ready endpoint of a headless one, has this address of the cluster")
+                            "the address is in a cluster range but belongs to no" + " Service and no ready endpoint of a headless Service")
                     : null;
         }
         return asking.records(
-                "the name of a ClusterIP, or of a headless Service's endpoint", records, List.of());
+                "the address is a ClusterIP or an endpoint of a headless Service", records, List.of());
     }
 
-    /** Null where it would be too long. */
+    /**
+     * Returns the Service's domain name with the given labels prepended, or null if it would be too long.
+     */
     private @Nullable DomainName name(ServiceDirectory.Entry service, List<String> before) {
         var labels = new ArrayList<>(before);
         labels.addAll(List.of(service.spec().name(), service.spec().namespace(), SVC));

@@ -5,18 +5,17 @@ package io.selvedge.dns.zone;
 import java.util.List;
 
 /**
- * FabEdge's zone {@code global}. Its first step, the client's own cluster, takes all endpoints
- * while there is one cluster; among them, those that carry and are near the client come first.
+ * Answers DNS queries for the FabEdge-compatible zone {@code global}. FabEdge prefers the client's own cluster, which contains all endpoints as long as a fabric has only one cluster. Healthy endpoints close to the client are listed first.
  */
 record GlobalZone(ServiceDirectory directory) {
-    private static final String NO_SUCH_NAME = "no global name has this form, or this cluster";
+    private static final String NO_SUCH_NAME = "the name does not match any name pattern of the global zone, or refers to" + " another cluster";
 
     ZoneAnswer answer(ZoneQuestion asking) {
         var path = asking.question().name().within(ZoneSettings.GLOBAL).reversed();
         if (path.isEmpty()) {
             return asking.apex();
         }
-        // FabEdge has deprecated SERVICE.NAMESPACE.CLUSTER.global, and still answers it.
+        // FabEdge has deprecated SERVICE.NAMESPACE.CLUSTER.global but still resolves it.
         boolean known =
                 path.getFirst().equals("svc")
                         ? path.size() <= 3 || (path.size() <= 5 && isOwn(path.get(3)))
@@ -26,29 +25,29 @@ record GlobalZone(ServiceDirectory directory) {
         }
         if (path.size() < 3) {
             return path.size() == 1 || directory.hasNamespace(path.get(1))
-                    ? asking.empty("names of Services lie below it")
-                    : asking.absent("no Service is in this namespace");
+                    ? asking.empty("this name is only a parent of Service names")
+                    : asking.absent("there is no Service in this namespace");
         }
         var service = directory.find(path.get(1), path.get(2));
         if (service == null) {
-            return asking.absent("this node knows no such Service");
+            return asking.absent("this node has no record of this Service");
         }
         if (!service.spec().options().global()
                 || !service.spec().options().externalName().isEmpty()) {
             return asking.absent(
-                    "the Service lacks the label fabedge.io/global-service=true, or is an ExternalName");
+                    "the Service does not have the label" + " fabedge.io/global-service=true, or is an ExternalName Service");
         }
         if (path.size() == 5) {
             return asking.endpoints(
-                    "the ready endpoints of this hostname",
+                    "the name resolves to the ready endpoints with this hostname",
                     service.isHeadless() ? service.endpoints(path.getLast()) : List.of());
         }
         return service.isHeadless()
                 ? asking.endpoints(
-                        "the ready endpoints of the client's cluster, nearest first",
+                        "the name resolves to the ready endpoints in the client's" + " cluster, nearest first",
                         service.endpoints(true))
                 : asking.addresses(
-                        "the ClusterIPs of the client's cluster", service.spec().clusterIps());
+                        "the name resolves to the ClusterIPs in the client's cluster", service.spec().clusterIps());
     }
 
     private boolean isOwn(String cluster) {

@@ -19,9 +19,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The services of one moment, as names need them. Owned by one thread. */
+/**
+ * Looks up Services and their endpoints in one snapshot, for answering DNS queries. Not thread-safe.
+ */
 final class ServiceDirectory {
-    /** A large service is asked for by the name of each of its pods, and costly to read. */
+    /**
+     * The number of Services that are cached. A large Service is expensive to decode and is looked up once for each of its pod names.
+     */
     private static final int KEPT_MAX = 8;
 
     private static final Pattern ZEROS = Pattern.compile("(^|:)0(:0)+(:|$)");
@@ -34,7 +38,9 @@ final class ServiceDirectory {
         this.facts = facts;
     }
 
-    /** A service; its endpoints are looked at when somebody asks for them. */
+    /**
+     * A Service whose endpoints are computed on first use.
+     */
     final class Entry {
         private final ServiceSpec spec;
         private final Map<Boolean, List<DnsEndpoint>> listed = new HashMap<>();
@@ -53,7 +59,8 @@ final class ServiceDirectory {
         }
 
         /**
-         * @param nearest whether the near ones come first in any case
+         * Returns the Service's endpoints in the order for DNS answers.
+         * @param nearest whether to list nearby endpoints first even if the Service does not request it
          */
         List<DnsEndpoint> endpoints(boolean nearest) {
             return listed.computeIfAbsent(
@@ -77,13 +84,17 @@ final class ServiceDirectory {
         }
     }
 
-    /** Its own, or else its address with dashes. */
+    /**
+     * Returns the endpoint's hostname or, if it has none, its address written with dashes.
+     */
     static String hostname(DnsEndpoint endpoint) {
         var own = endpoint.candidate().pod().traits().hostname();
         return own.isEmpty() ? dashed(endpoint.candidate().address()) : own;
     }
 
-    /** Of IPv6 as RFC 5952 shortens it, and with no dash at its end. */
+    /**
+     * Formats an address as a DNS label with dashes. An IPv6 address is shortened as in RFC 5952, except that the label never ends with a dash.
+     */
     private static String dashed(IpAddress address) {
         var text = address.toString();
         if (!address.isV6()) {
@@ -127,7 +138,9 @@ final class ServiceDirectory {
         return facts.services().hasNamespace(namespace);
     }
 
-    /** All that may have a name for an address. */
+    /**
+     * Returns a superset of the Services that have a DNS name for the address.
+     */
     List<Entry> perhapsAt(IpAddress address) {
         var ids = facts.services().perhapsAt(address);
         var all = standing();
@@ -135,7 +148,9 @@ final class ServiceDirectory {
         return ids.stream().map(this::find).filter(Objects::nonNull).toList();
     }
 
-    /** Whether it is of pods or services, so that no upstream knows it. */
+    /**
+     * Returns whether the address is in a pod or service CIDR, so that no upstream server can resolve it.
+     */
     boolean isOfCluster(IpAddress address) {
         var settings = facts.view().settings();
         return settings != null

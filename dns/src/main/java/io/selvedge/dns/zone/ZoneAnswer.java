@@ -9,12 +9,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a zone says to a question, and why.
- *
- * @param alike so many of the first answers are equally good
- * @param rule a sentence for people
- * @param endpoints that were looked at, also those that are left out
- * @param alias the name at which the answer goes on; null where it is whole
+ * The answer of a local DNS zone to a question, with an explanation.
+ * @param rotatable the number of leading answers that are equally preferred and may be rotated
+ * @param rule an explanation of the answer for the operator
+ * @param endpoints the Service endpoints that were considered, including those omitted from the answer
+ * @param alias the CNAME target that still has to be resolved; null if the answer is complete
  */
 public record ZoneAnswer(
         Sections sections,

@@ -13,12 +13,18 @@ import io.selvedge.plan.service.DnsEndpoint;
 import java.util.List;
 import java.util.Objects;
 
-/** One question to a zone, and the forms that its answer may have. */
+/**
+ * A DNS question for a local zone, with methods that build each kind of answer to it.
+ */
 record ZoneQuestion(Question question, DomainName zone, int ttl) {
-    /** The name of a zone's server within it, as CoreDNS has it. */
+    /**
+     * The name of the zone's name server relative to the zone. It is the same as in CoreDNS.
+     */
     static final List<String> SERVER = List.of("ns", "dns");
 
-    /** For {@code ANY}, one set of records is enough (RFC 8482). */
+    /**
+     * Returns whether records of the type answer the question. An {@code ANY} query gets only A records, because one record set is sufficient (RFC 8482).
+     */
     boolean wants(int type) {
         return question.type() == type || (question.type() == DnsType.ANY && type == DnsType.A);
     }
@@ -27,11 +33,13 @@ record ZoneQuestion(Question question, DomainName zone, int ttl) {
         return negative(Rcode.NXDOMAIN, why);
     }
 
-    /** The name is there, with no record of this type. */
+    /**
+     * Returns a NODATA answer: the name exists but has no record of the requested type.
+     */
     ZoneAnswer empty(String rule) {
         return negative(
                 Rcode.NOERROR,
-                "%s; there is no record of the type %s"
+                "%s; there is no record of type %s"
                         .formatted(rule, DnsType.name(question.type())));
     }
 
@@ -44,7 +52,9 @@ record ZoneQuestion(Question question, DomainName zone, int ttl) {
                 null);
     }
 
-    /** Those of these records that are wanted. */
+    /**
+     * Returns an answer with the records that match the requested type, or NODATA if none match.
+     */
     ZoneAnswer records(String rule, List<ResourceRecord> all, List<ResourceRecord> additional) {
         var wanted = all.stream().filter(each -> wants(each.type())).distinct().toList();
         return wanted.isEmpty()
@@ -69,11 +79,13 @@ record ZoneQuestion(Question question, DomainName zone, int ttl) {
         return addresses.stream().map(each -> ResourceRecord.address(name, ttl, each)).toList();
     }
 
-    /** Of those that have a name, in their order; the best ones take turns. */
+    /**
+     * Returns the addresses of the published endpoints in the given order. The best-ranked addresses are rotated between responses.
+     */
     ZoneAnswer endpoints(String rule, List<DnsEndpoint> all) {
         var named = all.stream().filter(DnsEndpoint::isNamed).toList();
         if (named.isEmpty()) {
-            return absent(rule + ", and there is none").of(all);
+            return absent(rule + ", but there are none").of(all);
         }
         var wanted =
                 named.stream()
@@ -90,10 +102,12 @@ record ZoneQuestion(Question question, DomainName zone, int ttl) {
                 answer.sections(), (int) best.distinct().count(), answer.rule(), all, null);
     }
 
-    /** At the zone's own name. */
+    /**
+     * Returns the answer for the zone apex, which has the SOA and NS records.
+     */
     ZoneAnswer apex() {
         var server = ResourceRecord.naming(zone, DnsType.NS, ttl, below(SERVER));
-        return records("the zone itself", List.of(start(), server), List.of());
+        return records("the name is the zone apex", List.of(start(), server), List.of());
     }
 
     private ResourceRecord start() {

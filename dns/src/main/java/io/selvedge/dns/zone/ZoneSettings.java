@@ -7,14 +7,15 @@ import io.selvedge.model.IpAddress;
 import java.util.List;
 
 /**
- * How a node names things.
- *
- * @param domain of the cluster, as {@code cluster.local}
- * @param ttl of all answers, negative ones too, in seconds
- * @param addresses where pods ask
+ * The settings of a node's local DNS zones.
+ * @param domain the cluster domain, such as {@code cluster.local}
+ * @param ttl the TTL of all answers in seconds, including negative answers
+ * @param addresses the addresses to which pods send DNS queries
  */
 public record ZoneSettings(DomainName domain, int ttl, List<IpAddress> addresses) {
-    /** FabEdge's zone of services that all clusters know. */
+    /**
+     * The FabEdge-compatible DNS zone for Services that are visible to all clusters.
+     */
     public static final DomainName GLOBAL = DomainName.parse("global");
 
     private static final int DOMAIN_MAX = 100;
@@ -25,7 +26,7 @@ public record ZoneSettings(DomainName domain, int ttl, List<IpAddress> addresses
                 || domain.isIn(GLOBAL)
                 || domain.toString().length() > DOMAIN_MAX) {
             throw new IllegalArgumentException(
-                    "'%s' cannot be a cluster's domain: write one of up to %d characters outside of global, as cluster.local"
+                    ("invalid cluster domain '%s': use a name of at most %d" + " characters outside the zone 'global', such as cluster.local")
                             .formatted(domain, DOMAIN_MAX));
         }
     }

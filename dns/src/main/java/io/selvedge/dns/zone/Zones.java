@@ -15,8 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a node answers for itself at one moment: the cluster's domain, {@code global}, and the
- * reverse names of the cluster's addresses. It never fails, and asks nobody. Owned by one thread.
+ * A snapshot of all DNS zones for which a node is authoritative: the cluster domain, {@code global}, and the reverse names of cluster addresses. Lookups never fail and never query another server. Not thread-safe.
  */
 public final class Zones {
     private static final int ALIASES_MAX = 8;
@@ -33,8 +32,7 @@ public final class Zones {
     }
 
     /**
-     * Null for a name of others. Aliases are followed as far as they stay here, or until they come
-     * round.
+     * Answers a question, or returns null if the name is outside the local zones. CNAME records are followed until they leave the local zones, form a loop, or exceed the chain length limit.
      */
     public @Nullable ZoneAnswer answer(Question question) {
         var first = step(question);
@@ -55,14 +53,13 @@ public final class Zones {
         return new ZoneAnswer(
                 sections,
                 0,
-                first.rule() + "; " + (last.alias() == null ? last.rule() : "that leads to no end"),
+                first.rule() + "; " + (last.alias() == null ? last.rule() : "the CNAME chain loops or is too long"),
                 last.endpoints(),
                 null);
     }
 
     /**
-     * For what a search path makes of a name of ours, as {@code till.shop.svc.cluster.local.lan};
-     * else null. Pods ask for that first, and some give up when it fails.
+     * Returns NXDOMAIN for a cluster name with a search domain appended, such as {@code till.shop.svc.cluster.local.lan}, and null for any other name. Pods query such names first, and some give up if forwarding the query fails.
      */
     public @Nullable ZoneAnswer searched(DomainName name) {
         for (var zone : List.of(settings.domain(), ZoneSettings.GLOBAL)) {
@@ -74,7 +71,7 @@ public final class Zones {
                     return new ZoneAnswer(
                             Sections.empty(Rcode.NXDOMAIN),
                             0,
-                            "a search path has made this of a name of the cluster",
+                            "the name is a cluster name with a search domain appended",
                             List.of(),
                             null);
                 }
@@ -93,10 +90,10 @@ public final class Zones {
         var asking = new ZoneQuestion(question, zone, settings.ttl());
         var labels = name.within(zone);
         if (labels.equals(ZoneQuestion.SERVER)) {
-            return asking.addresses("this server", settings.addresses());
+            return asking.addresses("the name refers to this DNS server", settings.addresses());
         }
         if (labels.equals(List.of(ZoneQuestion.SERVER.getLast()))) {
-            return asking.empty("the server's name lies below it");
+            return asking.empty("this name is only a parent of the DNS server's name");
         }
         return zone.equals(ZoneSettings.GLOBAL) ? global.answer(asking) : cluster.answer(asking);
     }

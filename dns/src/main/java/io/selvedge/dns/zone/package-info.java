@@ -2,8 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * The names that a node answers for itself, made of what it believes: {@link
- * io.selvedge.dns.zone.Zones}. Pure; knows no bytes of the wire, no cache and no upstream.
+ * The DNS zones for which a node is authoritative, computed from its trusted records. The entry point is {@link io.selvedge.dns.zone.Zones}. The package does no I/O and does not depend on the wire format, the cache or upstream servers.
  */
 @NullMarked
 package io.selvedge.dns.zone;

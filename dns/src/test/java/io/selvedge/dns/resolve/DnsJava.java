@@ -18,7 +18,9 @@ import org.xbill.DNS.OPTRecord;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
-/** Messages as another implementation, dnsjava, writes and reads them. */
+/**
+ * Builds and parses DNS messages with dnsjava, an independent implementation.
+ */
 public final class DnsJava {
     private DnsJava() {}
 
@@ -31,7 +33,9 @@ public final class DnsJava {
         return query;
     }
 
-    /** With records as a zone file has them; an SOA goes to the authority section */
+    /**
+     * Returns a response with the given records in zone file syntax. An SOA record goes in the authority section, and all others go in the answer section.
+     */
     public static Message response(Message query, int rcode, String... records) {
         var response = new Message(query.getHeader().getID());
         response.getHeader().setFlag(Flags.QR);
@@ -60,7 +64,9 @@ public final class DnsJava {
         }
     }
 
-    /** Its rcode, and each answer by its TTL and data. */
+    /**
+     * Summarizes a response as its rcode, followed by the TTL and data of each answer.
+     */
     public static String brief(Message response) {
         return Stream.concat(
                         Stream.of(org.xbill.DNS.Rcode.string(response.getRcode())),

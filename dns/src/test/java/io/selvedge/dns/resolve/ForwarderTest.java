@@ -23,7 +23,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Section;
 
-/** Names of others, with upstreams that are slow, silent, wrong or ourselves (D4). */
+/**
+ * Tests the forwarding of external DNS names to upstream servers that are slow, unresponsive, faulty, or that loop back to this server.
+ */
 class ForwarderTest {
     private static final String WWW = "www.example.org";
     private static final String OLD = WWW + ". 100 IN A 192.0.2.80";
@@ -81,7 +83,7 @@ class ForwarderTest {
         world.pass(Exchange.END_MILLIS);
         assertThat(late.brief()).isEqualTo("SERVFAIL");
         assertThat(world.ask(WWW).brief())
-                .as("a failure is kept for a moment")
+                .as("a failure is cached briefly")
                 .isEqualTo("SERVFAIL");
     }
 
@@ -170,7 +172,7 @@ class ForwarderTest {
                                 .getTTL())
                 .isOne();
         assertThat(world.ask("0.example.org").brief())
-                .as("its room is bounded")
+                .as("the negative cache is bounded")
                 .isEqualTo("nothing");
         world.pass(1_000);
         assertThat(world.ask("9999.example.org").brief()).isEqualTo("nothing");
@@ -240,7 +242,7 @@ class ForwarderTest {
     void anUpstreamThatAsksUsIsFoundOutAndSpared() {
         var heard = world.ask("db.corp.example");
         var round = world.ask(world.open.getFirst().query());
-        assertThat(world.open).as("it does not go round again").hasSize(1);
+        assertThat(world.open).as("the looped query is not forwarded again").hasSize(1);
         world.pass(Exchange.END_MILLIS);
         assertThat(List.of(heard, round)).extracting(Heard::brief).containsOnly("SERVFAIL");
 

@@ -16,7 +16,7 @@ import net.jqwik.api.Property;
 import org.xbill.DNS.CookieOption;
 
 /**
- * Whatever clients and upstreams send: messages of theirs with some bytes changed, or cut short.
+ * Checks that the DNS responder handles corrupted or truncated messages from clients and upstream servers.
  */
 class HostileBytesProperties {
     private static final int EACH = 300;

@@ -23,7 +23,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.xbill.DNS.Message;
 
-/** A responder in a world whose time and upstreams are the test's. */
+/**
+ * Runs a DNS responder with a fake clock and fake upstream servers that the test controls.
+ */
 final class PlayedOutside implements ResolverIo {
     static final DnsClient.Client POD = new DnsClient.Client(IpAddress.parse("10.244.1.7"), true);
     static final DnsClient.Client STRANGER =
@@ -36,7 +38,9 @@ final class PlayedOutside implements ResolverIo {
     final DnsCounts counts = new DnsCounts();
     final Responder responder;
 
-    /** Queries to upstreams, in their order, as long as an answer would be heard. */
+    /**
+     * The upstream queries that are still waiting for a response, in the order in which they were sent.
+     */
     final List<Sent> open = new ArrayList<>();
 
     private final DnsQuery query = new DnsQuery();
@@ -52,7 +56,9 @@ final class PlayedOutside implements ResolverIo {
         }
     }
 
-    /** The responses to one query. */
+    /**
+     * A DNS client that records the responses to one query.
+     */
     record Heard(DnsClient.Client client, boolean isStream, List<byte[]> responses)
             implements DnsClient {
         @Override

@@ -27,7 +27,9 @@ import org.xbill.DNS.Opcode;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
-/** Responses on the wire, as dnsjava reads them (D1, D4). */
+/**
+ * Tests the wire format of DNS responses by parsing them with dnsjava.
+ */
 class ResponderTest {
     private static final String TILL = "till.shop.svc.cluster.local";
     private static final String GLOBAL = "till.shop.svc.global";

@@ -47,7 +47,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.xbill.DNS.Flags;
 import org.xbill.DNS.Message;
 
-/** Real sockets on loopback, by epoll and by the JDK's (D4). */
+/**
+ * Tests the DNS server over real loopback sockets, with both the epoll transport and the JDK transport.
+ */
 @ParameterizedClass
 @ValueSource(booleans = {true, false})
 class DnsServerTest {
@@ -246,7 +248,9 @@ class DnsServerTest {
         return conditions.take();
     }
 
-    /** On an address of its own, whose port no other test's client takes meanwhile. */
+    /**
+     * Returns a free port on a dedicated loopback address, so that the clients of other tests cannot take the port before it is used.
+     */
     private static InetSocketAddress free() {
         try (var socket = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.53.1"))) {
             return (InetSocketAddress) socket.getLocalSocketAddress();

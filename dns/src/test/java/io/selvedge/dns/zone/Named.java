@@ -11,7 +11,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 
-/** Services for tests of names, all in the namespace {@code shop}. */
+/**
+ * Creates services for DNS tests, all in the namespace {@code shop}.
+ */
 public final class Named {
     public static final ZoneSettings ZONES =
             new ZoneSettings(
@@ -19,7 +21,9 @@ public final class Named {
 
     private Named() {}
 
-    /** A global one with the port {@code web}; headless without addresses. */
+    /**
+     * Returns a global service with the port {@code web}. The service is headless if {@code addresses} is empty.
+     */
     public static ServiceSpec service(String name, List<String> addresses, Pod... pods) {
         return service(name, addresses, "", false, List.of(pods));
     }
@@ -28,7 +32,9 @@ public final class Named {
         return service(name, List.of(), target, false, List.of());
     }
 
-    /** A headless one with so many endpoints outside the fabric. */
+    /**
+     * Returns a headless service with {@code size} endpoints outside the fabric.
+     */
     public static ServiceSpec crowd(String name, int size) {
         return service(
                 name,

@@ -24,8 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What the place of a client, the health of ways and the word of nodes do to names (D1, D2, D5).
- * The rules of the specification are held against a real CoreDNS by {@code NamesIT}.
+ * Tests how the client's location, the health of paths and the pod states that nodes report affect DNS answers. {@code NamesIT} checks the rules of the Kubernetes DNS specification against a real CoreDNS.
  */
 class ZonesTest {
     private static final String TILL = "till.shop.svc.cluster.local";

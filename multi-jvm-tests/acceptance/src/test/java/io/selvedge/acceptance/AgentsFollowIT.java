@@ -19,7 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The example beside Flannel, with a second connector. */
+/**
+ * Tests that a cloud agent routes to an edge through the connector that the edge currently uses. Runs the Flannel example with a second connector added.
+ */
 @Tag("lab")
 class AgentsFollowIT {
     private static final Duration SOON = Duration.ofSeconds(12);
@@ -92,7 +94,7 @@ class AgentsFollowIT {
                                                                     "match",
                                                                     lab.podAddress("edge1-a"))
                                                             .matches("(?s).* dev ipsec[1-8] .*")))
-                    .as("a worker has the edge, if there are any")
+                    .as("the edge uses an IKE worker exactly when workers are enabled")
                     .isTrue();
             for (var cut : List.of(Cut.of("edge1", first), Cut.of(first, null))) {
                 try (var pinger = fabric.ping("cloud2", "edge1");

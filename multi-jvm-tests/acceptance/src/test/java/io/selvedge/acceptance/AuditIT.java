@@ -35,9 +35,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * P7, R1, R2, R6, O8 on a running fabric: what its nodes decide is told by the authority, in order
- * and with causes, also what happened while there was none. Its nodes have addresses of IPv6, which
- * all that they say to each other goes by. Needs root.
+ * Tests the audit history on a running fabric. The authority must report the decisions of the nodes in order and with their causes, including decisions made while the authority was down.
+ * <p>The nodes have IPv6 fabric addresses, so all traffic between the node agents uses IPv6. Requires root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
@@ -47,7 +46,7 @@ class AuditIT {
     private static final Duration LATER = Duration.ofSeconds(90);
     private static final List<String> EDGES = List.of("edge1", "edge2", "edge3", "edge4");
 
-    @SuppressWarnings("NullAway.Init") // by up(), before any test
+    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @TempDir private static Path folder = Path.of("");
@@ -63,13 +62,16 @@ class AuditIT {
                 StandardOpenOption.APPEND);
         fabric = LabUnderTest.up("audit", manifests);
         fabric.awaitCalm();
-        // Tests that restore a backup need one of this lab, with the tunnel edge1-edge4 in it.
+        // The tests that restore a backup need a backup of this lab that contains the tunnel
+        // between edge1 and edge4.
         assertThat(Await.until(LATER, () -> isShown("edge1", "edge4"))).isTrue();
         Files.deleteIfExists(folder.resolve("backup.jsonl.gz"));
         backup("export");
     }
 
-    /** Undoes the cuts and the stopped authority that an earlier test left. */
+    /**
+     * Heals all network cuts and restarts the authority if an earlier test left it stopped.
+     */
     @BeforeEach
     void mend() {
         fabric.lab().healAll();
@@ -112,7 +114,7 @@ class AuditIT {
         fabric.lab().healAll();
         assertThat(Await.until(LATER, () -> fabric.path("edge1", "edge4").equals("direct")))
                 .isTrue();
-        assertThat(outbox("edge1", "depth")).as("reports wait on edge1's disk").isPositive();
+        assertThat(outbox("edge1", "depth")).as("reports are queued in the outbox of edge1").isPositive();
 
         fabric.lab().process("cloud1").start();
         long started = System.nanoTime();
@@ -125,13 +127,13 @@ class AuditIT {
                 .as("%s", history("edge1|edge4"))
                 .isTrue();
         fabric.figure(
-                "what happened without the authority is told %.1f s after its node's start"
+                ("events from the authority outage are in the history %.1f s after" + " the cloud node started")
                         .formatted((System.nanoTime() - started) / 1e9));
         fabric.awaitCalm();
         assertThat(Await.until(LATER, () -> EDGES.stream().allMatch(AuditIT::hasToldAll))).isTrue();
         for (var edge : EDGES) {
             assertThat(reportsOf(edge))
-                    .as("each number of %s once, none missing", edge)
+                    .as("every report of %s is journaled exactly once", edge)
                     .isEqualTo(outbox(edge, "acknowledged"));
             assertThat(outbox(edge, "dropped")).isZero();
         }
@@ -161,7 +163,7 @@ class AuditIT {
     @Order(4)
     void aChangeIsTimedUntilTheLastNodeCarriesIt() throws IOException {
         assertThat(Await.until(LATER, () -> !wanted().equals("null")))
-                .as("the authority knows what was wanted before")
+                .as("the authority knows the desired state before the change")
                 .isTrue();
         var former = wanted();
         removeEdge4FromLine1();
@@ -172,7 +174,7 @@ class AuditIT {
                 .isTrue();
         var body = body("convergence " + change);
         assertThat(String.valueOf(body.get("change"))).contains("nodes=5, carrying=5");
-        fabric.figure("a change, by site: " + body.get("sites"));
+        fabric.figure("convergence of a change, per site: " + body.get("sites"));
     }
 
     @Test
@@ -185,7 +187,7 @@ class AuditIT {
                                 LATER,
                                 () -> EDGES.stream().allMatch(edge -> outbox(edge, "depth") == 0)))
                 .isTrue();
-        var left = "edge1"; // edge2 has kept its tunnel to edge4, for the backbone
+        var left = "edge1"; // edge2 keeps its tunnel to edge4 as part of the backbone
         for (var edge : List.of(left, "edge4")) {
             fabric.lab().process(edge).kill();
             fabric.lab().process(edge).start();
@@ -250,7 +252,7 @@ class AuditIT {
                                                 .contains("wrong.yaml")))
                 .isTrue();
 
-        var doctor = ForkedSelvedge.start(folder.resolve("said"), "doctor", "--config=" + config);
+        var doctor = ForkedSelvedge.start(folder.resolve("output"), "doctor", "--config=" + config);
 
         assertThat(doctor.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
         assertThat(doctor.said()).contains("! wrong.yaml:1:", "not all that is wanted counts");
@@ -271,7 +273,7 @@ class AuditIT {
                         Await.until(
                                 LATER,
                                 () -> String.valueOf(body(change).get("nodes")).contains("edge1")))
-                .as("its peer is concerned: %s", body(change))
+                .as("the change affects a peer of the revoked node: %s", body(change))
                 .isTrue();
     }
 
@@ -317,7 +319,9 @@ class AuditIT {
         }
     }
 
-    /** The nodes that do not say how long it took them. */
+    /**
+     * Returns the nodes that have not yet reported how long they took to become healthy after the change.
+     */
     private static List<?> untimed(String change) {
         return body("convergence " + change).get("nodes") instanceof List<?> nodes
                 ? nodes.stream()
@@ -325,7 +329,7 @@ class AuditIT {
                                 !(node instanceof Map<?, ?> fields
                                         && fields.get("toCarriesSeconds") instanceof Number))
                         .toList()
-                : List.of("nobody tells");
+                : List.of("the response has no list of nodes");
     }
 
     private static String wanted() {
@@ -344,13 +348,15 @@ class AuditIT {
     }
 
     private static String selvedge(String... arguments) throws IOException, InterruptedException {
-        var forked = ForkedSelvedge.start(folder.resolve("said"), arguments);
+        var forked = ForkedSelvedge.start(folder.resolve("output"), arguments);
         assertThat(forked.process().waitFor(60, TimeUnit.SECONDS)).isTrue();
         assertThat(forked.process().exitValue()).as(forked.said()).isZero();
         return forked.said();
     }
 
-    /** How many of its reports are journaled, as the history of a node has them. */
+    /**
+     * Returns the number of the node's reports in the audit history, and asserts that none is missing.
+     */
     private static long reportsOf(String node) {
         var told = fates(node);
         assertThat(told).doesNotContain("missed");
@@ -361,7 +367,9 @@ class AuditIT {
         return outbox(edge, "depth") == 0 && reportsOf(edge) == outbox(edge, "acknowledged");
     }
 
-    /** Reports so far. Their depth alone may yet fall: a status is older than the last answer. */
+    /**
+     * Returns the number of reports that the node has created, acknowledged or still queued. The outbox depth alone is unsuitable: it may still fall, because the status can be older than the last acknowledgment.
+     */
     private static long made(String node) {
         var status = fabric.status(node);
         return outbox(status, "acknowledged") + outbox(status, "depth");
@@ -399,7 +407,9 @@ class AuditIT {
                 .orElseThrow();
     }
 
-    /** The entries of what has that name; none while the authority does not answer. */
+    /**
+     * Returns the history entries of the named object, or an empty list if the authority does not respond.
+     */
     private static List<Map<?, ?>> history(String name) {
         try {
             var answer = JSON.std.mapFrom(get("/v1/history?name=" + encode(name)));

@@ -26,8 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A cloud whose pods are another CNI's (N2, N8, N18); {@code -Dcloud=calico} tries the other
- * example. Needs root.
+ * Tests cloud nodes whose pods are managed by another CNI. Uses the Flannel example by default; {@code -Dcloud=calico} selects the Calico example. Requires root.
  */
 @Tag("lab")
 class CloudAgentIT {
@@ -40,7 +39,9 @@ class CloudAgentIT {
     private static final Map<String, String> HOSTS =
             Map.of("cloud1", "10.99.1.2", "cloud2", "10.99.1.3", "edge1", "192.168.50.11");
 
-    /** Sends a datagram until a listener at this very address has it, and waits for the answer. */
+    /**
+     * A shell script that sends UDP datagrams to the given address until the listener at exactly that address replies.
+     */
     private static final String ASK =
             "until read -rt 0.3 -N 1 <&3 2>/dev/null; do echo >&3; done 3<>/dev/udp/$0/9100";
 
@@ -75,7 +76,7 @@ class CloudAgentIT {
             allDirectionsWork();
             publishedPortsLeadToEdges();
             aLabelClosesTheEdge();
-            assertThat(LabUnderTest.stop(within).lost()).as("within the cloud").isZero();
+            assertThat(LabUnderTest.stop(within).lost()).as("pings lost between the cloud nodes").isZero();
         }
         routesGoWithTheConnector();
         assertThat(fabric.clearTextPackets()).isZero();
@@ -84,7 +85,7 @@ class CloudAgentIT {
         allDirectionsWork();
         publishedPortsLeadToEdges();
         var counters = lab.counters().read();
-        assertThat(counters.remove("box-cloud frames")).as("on the cloud's own LAN").isPositive();
+        assertThat(counters.remove("box-cloud frames")).as("cleartext packets on the cloud LAN").isPositive();
         assertThat(ClearTextCounters.total(counters)).as("%s", counters).isZero();
     }
 
@@ -105,7 +106,7 @@ class CloudAgentIT {
                                         lab.podAddress(from + "-a"),
                                         "-d",
                                         pod))
-                        .as("it arrives with its own address")
+                        .as("the packet arrives with the source address of the pod")
                         .isNotBlank();
                 fabric.run(
                         from + "-a",
@@ -119,7 +120,9 @@ class CloudAgentIT {
         }
     }
 
-    /** As kube-proxy publishes them. */
+    /**
+     * Checks that a node port that is published with kube-proxy style NAT rules reaches an edge pod.
+     */
     private void publishedPortsLeadToEdges() {
         var pod = lab.podAddress("edge1-a");
         for (var cloud : List.of("cloud1", "cloud2")) {
@@ -136,10 +139,10 @@ table ip proxy {
                             .formatted(pod));
             for (var from : List.of("wan", cloud + "-a")) {
                 assertThat(knock(from, cloud, 20).err())
-                        .as("by the pod, which listens to nothing")
+                        .as("the pod, which has no listener, resets the connection")
                         .contains("refused");
             }
-            assertThat(knock("edge1-a", cloud, 1).err()).as("no way from edge to edge").isEmpty();
+            assertThat(knock("edge1-a", cloud, 1).err()).as("the port is unreachable from an edge pod").isEmpty();
         }
     }
 
@@ -176,7 +179,7 @@ table ip proxy {
         long began = System.nanoTime();
         awaitRoute("unreachable");
         fabric.figure(
-                "routes to a dead connector withdrawn after %.1f s"
+                "routes to an unreachable connector withdrawn after %.1f s"
                         .formatted((System.nanoTime() - began) / 1e9));
         lab.healAll();
         awaitRoute("via");

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code selvedge demo} as a newcomer runs it, to its end and not. Needs root. */
+/**
+ * Runs {@code selvedge demo} as a new user would, both to completion and interrupted with Ctrl-C. Requires root.
+ */
 @Tag("demo")
 class DemoIT {
     private static final Path LAB = Path.of("/run/selvedge-lab/demo");
@@ -84,7 +86,9 @@ class DemoIT {
         return processes().stream().filter(line -> line.contains("charon-systemd")).count();
     }
 
-    /** Namespaces, processes and folders of the lab that are still there. */
+    /**
+     * Returns the network namespaces, processes and directories of the lab that still exist.
+     */
     private static List<String> leftovers() {
         var left = new java.util.ArrayList<>(namespaces());
         left.addAll(processes());
@@ -102,7 +106,9 @@ class DemoIT {
                 .toList();
     }
 
-    /** A daemon names the lab in its environment, a node in its command line. */
+    /**
+     * Returns the processes of the lab. An IKE daemon has the lab's path in its environment, and a node has the path in its command line.
+     */
     private static List<String> processes() {
         return ProcessHandle.allProcesses()
                 .map(process ->

@@ -17,12 +17,16 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What an edge can load at all: the jars that {@code edge.jar} names, and no others. */
+/**
+ * Tests which classes are available to edge and cloud nodes. An edge can load only the jars that the manifest of {@code edge.jar} lists.
+ */
 @Tag("packaging")
 class EdgeClassPathIT {
     private static final Path DIST = Path.of(System.getProperty("selvedge.dist"));
 
-    /** Of the authority, and of what only tests and people use. */
+    /**
+     * Path prefixes of classes that an edge must not have, because only the authority, the tests or the command-line tools need them.
+     */
     private static final List<String> ELSEWHERE =
             List.of(
                     "akka/cluster/ddata/Replicator.class",

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** N8: from the records of ten thousand edges to the kernel of a cloud agent. */
+/**
+ * Tests that a cloud agent turns the records of 10,000 edges into kernel routes, using a real network namespace.
+ */
 @Tag("kernel")
 class EdgeRoutesNetnsIT {
 

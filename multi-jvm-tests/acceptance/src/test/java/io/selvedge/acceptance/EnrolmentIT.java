@@ -25,8 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Two machines, and nothing but {@code selvedge enrol} and {@code selvedge node}: no lab is there.
- * Needs root.
+ * Tests enrollment on two hosts using only {@code selvedge enroll} and {@code selvedge node}, without the lab. Requires root.
  */
 @Tag("lab")
 class EnrolmentIT {
@@ -63,7 +62,9 @@ class EnrolmentIT {
         declare("edge1", "node-role.kubernetes.io/edge", 1);
     }
 
-    /** Ends what runs in the namespaces: the nodes, and the IKE daemons that outlive them. */
+    /**
+     * Kills all processes in the namespaces, including the IKE daemons that outlive their nodes, and deletes the namespaces.
+     */
     @AfterEach
     void end() throws IOException, InterruptedException {
         for (int i = 1; i <= 2; i++) {
@@ -111,7 +112,9 @@ class EnrolmentIT {
         assertThat(folder.resolve("enrolled/edge2/records")).isRegularFile();
     }
 
-    /** On the cloud node as it runs, from another machine. */
+    /**
+     * Checks that the second host can join with invitations that the running cloud node issues.
+     */
     private void machinesJoinByInvitation() throws IOException, InterruptedException {
         for (int i = 3; i <= 5; i++) {
             declare("edge" + i, "node-role.kubernetes.io/edge", i);
@@ -148,7 +151,9 @@ class EnrolmentIT {
                 within(1), folder.resolve("invited-" + words[0]), command.toArray(String[]::new));
     }
 
-    /** What it printed to be typed on other machines, once that is all there. */
+    /**
+     * Waits until the {@code invite} command has printed the expected number of join tokens, and returns them.
+     */
     private static List<String> invitations(ForkedSelvedge invite, int count) {
         var found = new ArrayList<String>();
         await().atMost(PATIENCE)
@@ -160,7 +165,9 @@ class EnrolmentIT {
         return found;
     }
 
-    /** The same under another name. */
+    /**
+     * Returns a copy of the invitation token with a different node name.
+     */
     private static String named(String token, String node) {
         var real = Invitation.parse(token);
         return new Invitation(
@@ -176,7 +183,9 @@ class EnrolmentIT {
                 .token();
     }
 
-    /** On the other machine, into a folder of its own each time. */
+    /**
+     * Runs {@code selvedge join} on the second host, with a new directory for each call.
+     */
     private String join(String token, ExitCode expected) throws IOException, InterruptedException {
         var at = Files.createTempDirectory(folder, "joined").resolve("enrolment");
         var said = join(token, expected, at);
@@ -185,7 +194,7 @@ class EnrolmentIT {
             Files.delete(at.resolveSibling("node.conf"));
             var mark = Sha256.of(Invitation.parse(token).secret()).hex();
             Files.writeString(at.resolve("invitation"), mark);
-            assertThat(join(token, expected, at)).as("interrupted before that").isEqualTo(said);
+            assertThat(join(token, expected, at)).as("a join that was interrupted before writing node.conf is resumed").isEqualTo(said);
             assertThat(join(token, ExitCode.FAILED, at)).contains("is a node already");
         }
         return said;
@@ -226,7 +235,9 @@ class EnrolmentIT {
                         .formatted(node, label, number));
     }
 
-    /** What {@code enrol node} says that the publishing cloud node has. */
+    /**
+     * Returns the settings that {@code enroll node} prescribes for the cloud node that runs the authority.
+     */
     private String publishes() {
         return """
         intent { folder = "%1$s/intent", registrations = "%1$s/authority/registrations", state = "%1$s/authority" }
@@ -262,7 +273,9 @@ class EnrolmentIT {
         return new String(answer, StandardCharsets.UTF_8);
     }
 
-    /** Runs a command to its end; paths are those of the test's folder. */
+    /**
+     * Runs a {@code selvedge} command to completion and returns its output. Option values are resolved against the test directory.
+     */
     private String selvedge(String command) throws IOException, InterruptedException {
         var words = command.split(" ");
         for (int i = 1; i < words.length; i++) {

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Pods of several cluster CIDRs and of both families, some nodes with one of them only; the
- * connector has no IPv6 itself (N10). Needs root.
+ * Tests a fabric with several cluster CIDRs and both IP families. Some nodes have only one family, and the connector has no IPv6. Requires root.
+ * <p>The tests run in the order of their names. The test that disables IPv6 on a host must run last.
  */
 @TestMethodOrder(MethodOrderer.MethodName.class)
 @Tag("lab")
@@ -42,7 +42,7 @@ class FamiliesIT {
 
     @TempDir private static Path folder = Path.of("");
 
-    @SuppressWarnings("NullAway.Init") // by up(), before any test
+    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @BeforeAll
@@ -68,7 +68,7 @@ class FamiliesIT {
     @AfterAll
     static void down() {
         try (var ended = fabric) {
-            assertThat(ended.clearTextPackets()).as("packets outside ESP, ever").isZero();
+            assertThat(ended.clearTextPackets()).as("cleartext packets during all tests").isZero();
         }
     }
 
@@ -98,7 +98,9 @@ class FamiliesIT {
         pings.forEach(Pinger::close);
     }
 
-    /** None of these takes a device away, or an address that is planned alone. */
+    /**
+     * Damages managed devices in ways that remove neither the device nor an address that is a separate resource of the plan.
+     */
     @Test
     void aDeviceOfOursIsImpaired() {
         assertThat(fabric.lab().awaitCarrying(SOON)).as("%s", fabric.lab().notCarrying()).isTrue();
@@ -122,7 +124,7 @@ class FamiliesIT {
                 LabUnderTest.untilAnswered(List.of(cloud, edge), HostileHost.HEALED);
             }
             fabric.figure(
-                    "%s: healed after %.1f s".formatted(mishap, (System.nanoTime() - done) / 1e9));
+                    "%s: recovered after %.1f s".formatted(mishap, (System.nanoTime() - done) / 1e9));
         }
         assertThat(fabric.lab().awaitCarrying(SOON)).as("%s", fabric.lab().notCarrying()).isTrue();
     }
@@ -160,8 +162,7 @@ class FamiliesIT {
     }
 
     /**
-     * Some distributions and their hardening guides switch it off. Tunnels that stand go on for
-     * both families until they are rekeyed, so peers say that one of them fell.
+     * Some distributions and hardening guides disable IPv6. Established tunnels keep both families until they are rekeyed, so the peers report the tunnel as degraded.
      */
     @Test
     void withoutIpv6AHostGoesOnWithIpv4() throws IOException {

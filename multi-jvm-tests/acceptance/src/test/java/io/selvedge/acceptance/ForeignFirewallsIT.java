@@ -13,10 +13,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the firewall of another drops is named, and nobody says that it carries. */
+/**
+ * Tests that a node identifies a foreign firewall that drops fabric traffic, and that no node reports the affected tunnel as healthy.
+ */
 @Tag("lab")
 class ForeignFirewallsIT extends HostileHost {
-    /** How often TCP is tried with a peer whose pings are answered. */
+    /**
+     * The interval between TCP probes to a peer that answers pings.
+     */
     private static final Duration TCP_TRIED = Duration.ofMinutes(2);
 
     @Override
@@ -46,7 +50,7 @@ class ForeignFirewallsIT extends HostileHost {
                             Await.until(
                                     SOON,
                                     () -> !tunnel("edge4", "edge1").health().equals("carries")))
-                    .as("what the firewall knows still passes, and the peer is not misled by it")
+                    .as("the peer detects the fault, although the firewall still passes" + " established flows")
                     .isTrue();
         }
         assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
@@ -67,7 +71,9 @@ class ForeignFirewallsIT extends HostileHost {
         assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
     }
 
-    /** The tunnel takes full packets, and small probes pass. */
+    /**
+     * The tunnel itself passes full-size packets, and small probes succeed.
+     */
     @Test
     void aFirewallDropsLargePacketsOfPods() {
         var drop = "iptables -%s FORWARD -m length --length 1001: -j DROP";
@@ -85,7 +91,9 @@ class ForeignFirewallsIT extends HostileHost {
                 .isTrue();
     }
 
-    /** All of its own tunnels carry. */
+    /**
+     * The connector's own tunnels all stay healthy; only relayed traffic is dropped.
+     */
     @Test
     void theConnectorsFirewallDropsWhatItRelays() {
         var drop = "iptables -%s FORWARD -i ipsec0 -o ipsec0 -j DROP";
@@ -107,7 +115,9 @@ class ForeignFirewallsIT extends HostileHost {
                 .isTrue();
     }
 
-    /** Nothing tells edge1 of it but its own pod, which gets no answer. */
+    /**
+     * The only sign of the fault on edge1 is that a TCP connection from its own pod gets no reply.
+     */
     @Test
     void anothersFirewallDropsTcpAlone() {
         var open = ": </dev/tcp/%s/7".formatted(fabric.lab().podAddress("edge4-a"));
@@ -117,7 +127,8 @@ class ForeignFirewallsIT extends HostileHost {
                         "iptables -A FORWARD -p tcp -j DROP",
                         "iptables -D FORWARD -p tcp -j DROP")) {
             long began = System.nanoTime();
-            // Again and again: after a sign, as the test before may have given, a node rests.
+            // Connect repeatedly: after a failed connection, which the previous test may have
+            // caused, the node ignores further ones for a while.
             assertThat(
                             Await.until(
                                     SOON.multipliedBy(2),
@@ -128,12 +139,14 @@ class ForeignFirewallsIT extends HostileHost {
                                                     && fault("edge1", "edge4").contains("TCP")))
                     .as("%s", tunnel("edge1", "edge4"))
                     .isTrue();
-            fabric.figure("TCP dropped by a peer, named after %.1f s".formatted(since(began)));
+            fabric.figure("TCP dropped by a peer: reported after %.1f s".formatted(since(began)));
         }
         assertThat(Await.until(SOON, () -> fabric.status("edge1").isWell())).isTrue();
     }
 
-    /** The cloud says which chain it is, and edges that it is not on their side. */
+    /**
+     * The connector reports the chain that drops the packets, and the edges report that the fault is not on their side.
+     */
     @Test
     void theConnectorsFirewallDropsIke() {
         var drop = "iptables -%s INPUT -p udp -m multiport --dports 500,4500 -j DROP";
@@ -146,7 +159,9 @@ class ForeignFirewallsIT extends HostileHost {
         }
     }
 
-    /** All that pods see is the longer way: the relay carries. */
+    /**
+     * Traffic falls back to the relay, so pods notice only the longer path.
+     */
     @Test
     void anEdgesFirewallDropsIkeAndADirectPathIsMissed() {
         var drop = "iptables -%s INPUT -p udp -m multiport --dports 500,4500 -j DROP";

@@ -12,7 +12,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The command {@code selvedge} as a process of its own, run as the launcher runs it. */
+/**
+ * A {@code selvedge} command that runs in a separate process, started in the same way as by the launcher script.
+ */
 record ForkedSelvedge(Process process, Path output) {
 
     static ForkedSelvedge start(Path output, String... arguments) throws IOException {
@@ -20,14 +22,14 @@ record ForkedSelvedge(Process process, Path output) {
     }
 
     /**
-     * The same, in another place.
-     *
-     * @param within a command that runs what follows it, such as {@code ip netns exec NAME}
+     * Starts the command under a wrapper command, for example in another network namespace.
+     * @param within a command prefix that runs its remaining arguments, such as {@code ip netns exec NAME}
      */
     static ForkedSelvedge start(List<String> within, Path output, String... arguments)
             throws IOException {
         var command = new ArrayList<>(within);
-        // Whoever is started in the background ignores SIGINT, and so would all it starts.
+        // A process that is started in the background ignores SIGINT, and its children would
+        // inherit that.
         command.addAll(List.of("env", "--default-signal=INT"));
         command.addAll(Jvm.of(DevTools.class.getName(), List.of(arguments)));
         var process =
@@ -40,7 +42,9 @@ record ForkedSelvedge(Process process, Path output) {
         return new ForkedSelvedge(process, output);
     }
 
-    /** As Ctrl-C does. */
+    /**
+     * Sends SIGINT to the process, as Ctrl-C does.
+     */
     void interrupt() {
         Exec.run(List.of("kill", "-INT", Long.toString(process.pid())), "");
     }

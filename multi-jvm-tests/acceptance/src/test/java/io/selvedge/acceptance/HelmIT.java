@@ -39,8 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * O5, O7, O8, K4: a release's life, from the README's commands to its uninstall, with the real
- * images on real kubelets. edge3 is FabEdge's at first. Needs root.
+ * Tests the life cycle of a Helm release, from the install commands in the README to uninstalling, with the real images on real kubelets. FabEdge initially manages edge3. Requires root.
  */
 @Tag("kubernetes")
 class HelmIT {
@@ -49,7 +48,9 @@ class HelmIT {
     private static final String UPGRADE =
             "helm upgrade selvedge deploy/chart -n selvedge --values values.yaml ";
 
-    /** NET_BIND_SERVICE, NET_ADMIN, NET_RAW, SYS_PTRACE and SYS_ADMIN. */
+    /**
+     * The capability mask for NET_BIND_SERVICE, NET_ADMIN, NET_RAW, SYS_PTRACE and SYS_ADMIN.
+     */
     private static final String CAPABILITIES = "0000000000283400";
 
     private final Progress progress = new Progress(System.out);
@@ -76,7 +77,7 @@ class HelmIT {
                 Files.getLastModifiedTime(lab().files().resolve("workstation/authority"))
                         .toInstant();
         progress.print(
-                "FIGURE from helm install to the first edge carrying: %d s"
+                "FIGURE from helm install to the first healthy edge: %d s"
                         .formatted(Duration.between(began, firstEdge.get()).toSeconds()));
         assertThat(Files.readString(LabUnderTest.checkout().resolve("README.md")))
                 .contains(ChartInstall.COMMANDS);
@@ -134,12 +135,13 @@ class HelmIT {
     }
 
     private void nodesHaveNoMoreThanTheyNeed() throws IOException {
-        sh(ChartInstall.COMMANDS.lines().toList().getLast()); // It is gone, or this would fail.
+        sh(ChartInstall.COMMANDS.lines().toList().getLast()); // This would fail if the authority Secret
+                                                              // still existed.
         await().atMost(PATIENCE)
                 .until(() -> !sh("kubectl -n selvedge get secrets -o name").contains("authority"));
         for (var node : List.of("cloud1", "edge1")) {
             assertThat(Exec.must(lab().netns(node).command(List.of("nft", "list", "ruleset")), ""))
-                    .as("for the host's own, older nft")
+                    .as("the host's older nft can list the ruleset")
                     .contains("table inet selvedge");
             var process = Path.of("/proc/" + lab().process(node).pid().orElseThrow());
             assertThat(Files.readString(process.resolve("status")))
@@ -147,10 +149,10 @@ class HelmIT {
             assertThat(Files.readString(process.resolve("mounts")))
                     .containsPattern("(?m)^\\S+ / \\S+ ro,");
             assertThat(Files.readString(process.resolve("maps")))
-                    .as("its class archive")
+                    .as("the JVM uses its CDS archive")
                     .containsPattern("dist/(node|cloud).jsa");
             assertThat(Files.readString(process.resolve("cmdline")).split("\0", -1))
-                    .as("as whoever else starts a node")
+                    .as("the JVM has the standard command line of a node")
                     .containsAll(
                             sh("nsenter --all --target=%s /usr/bin/selvedge node --config /etc/selvedge/node.conf --print"
                                             .formatted(process.getFileName()))
@@ -206,7 +208,7 @@ class HelmIT {
             assertThat(sh("kubectl selvedge images"))
                     .containsPattern("edge2 .* localhost/selvedge-edge:");
             sh("helm rollback selvedge 1 -n selvedge && kubectl selvedge rollout");
-            progress.print("a broken image has stopped at the first edge, and is taken back");
+            progress.print("the rollout of a broken image paused at the first edge and was rolled back");
 
             var began = Instant.now();
             sh(
@@ -217,7 +219,7 @@ class HelmIT {
                     .allMatch(line -> line.matches(".*:next .*:next"));
             var reports = Pinger.stop(List.of(toEdge, toCloud));
             progress.print(
-                    "FIGURE three nodes rolled in %d s: %s"
+                    "FIGURE rolling update of three nodes in %d s: %s"
                             .formatted(
                                     Duration.between(began, Instant.now()).toSeconds(), reports));
             assertThat(reports).allSatisfy(report -> assertThat(report.lostAt()).isEmpty());
@@ -280,7 +282,7 @@ class HelmIT {
                                 .contains('"' + lab().podAddress("edge1-a") + ":8080")
                                 .doesNotContain("10.244.1.9");
                     });
-            assertThat(stale.join()).as("what one who asks is told").contains("10.244.1.99");
+            assertThat(stale.join()).as("a client of MetaServer gets the stale pod address").contains("10.244.1.99");
             assertThat(meta.asked()).containsExactly("/api/v1/pods");
         } catch (AssertionError failed) {
             throw new AssertionError(String.join("\n", lab().process("edge1").logTail(12)), failed);
@@ -289,7 +291,9 @@ class HelmIT {
         }
     }
 
-    /** But for what it knows of its kernel, which this machine keeps, for it does not boot. */
+    /**
+     * Deletes the connector's files and restores them from a backup. The saved sysctl values are kept, because the host does not reboot and its kernel still has the changed values.
+     */
     private void theConnectorLosesItsDisk() {
         sh("kubectl selvedge backup beijing.tar");
         on(
@@ -333,7 +337,7 @@ class HelmIT {
 
         migrate("take", "edge3", "--back");
         assertThat(HostState.difference(before.get("edge3"), state("edge3")))
-                .as("but for its keys")
+                .as("only the files of Selvedge, such as keys, remain")
                 .allMatch(line -> line.matches("\\+ file: .*/(etc|lib|run)/selvedge.*"));
         Exec.must(lab().netns("edge3").command(List.of("fping", pod)), "");
     }
@@ -345,7 +349,7 @@ class HelmIT {
                 "kubectl label node edge1 node-role.kubernetes.io/edge- && helm uninstall selvedge -n selvedge");
         List.of("edge1", "edge3").forEach(this::awaitAsBefore);
         assertThat(state("edge2"))
-                .as("it has yet to hear of it")
+                .as("the isolated edge has not yet noticed the uninstall")
                 .contains("nft: table inet selvedge");
         lab().healAll();
         awaitAsBefore("edge2");

@@ -12,8 +12,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * All that a host has and Selvedge might change, as lines to compare; pods' and kubelets' own
- * apart.
+ * Captures all host state that Selvedge might change, as lines of text that can be compared. State that belongs to pods or the kubelet is left out.
  */
 final class HostState {
     private static final String LOOK =
@@ -40,7 +39,8 @@ final class HostState {
     private HostState() {}
 
     /**
-     * @param folders as this process sees them; all in them counts
+     * Returns the state of a host as sorted lines.
+     * @param folders directories whose files are listed recursively, as paths in this process's mount namespace
      */
     static List<String> of(Netns host, List<Path> folders) {
         var command = new ArrayList<>(List.of("bash", "-c", LOOK, host.name()));
@@ -52,7 +52,9 @@ final class HostState {
         return lines;
     }
 
-    /** What came, with a plus, and what went. */
+    /**
+     * Returns the added lines with the prefix "+ " and the removed lines with the prefix "- ".
+     */
     static List<String> difference(List<String> before, List<String> after) {
         return Stream.concat(
                         after.stream()

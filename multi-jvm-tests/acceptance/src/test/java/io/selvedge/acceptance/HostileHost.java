@@ -21,23 +21,31 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The demo's lab, to whose hosts a test does what their other inhabitants might. Needs root. */
+/**
+ * Base class for tests that interfere with the hosts of the demo lab in the way that other software on a host might. The tests run in the order of their names. Requires root.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.MethodName.class)
 @ExtendWith(ResetAfterFailure.class)
 abstract class HostileHost {
-    /** The promise is 5 s on a machine of its own; here many nodes and tests share two cores. */
+    /**
+     * The time allowed for recovery. The guarantee is 5 s on a dedicated host, but here many nodes and tests share two cores.
+     */
     static final Duration HEALED = Duration.ofSeconds(15);
 
     static final Duration SOON = Duration.ofSeconds(30);
 
-    @SuppressWarnings("NullAway.Init") // by up(), before any test
+    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     LabUnderTest fabric;
 
-    /** What was counted that had to be. */
+    /**
+     * The number of cleartext packets counted so far. A test that causes cleartext packets on purpose updates this field.
+     */
     long inClear;
 
-    /** Of the lab. */
+    /**
+     * Returns the name of the lab.
+     */
     abstract String name();
 
     @BeforeAll
@@ -60,12 +68,12 @@ abstract class HostileHost {
     void nothingWentInClearText() {
         long before = inClear;
         inClear = fabric.clearTextPackets();
-        assertThat(inClear).as("packets outside ESP").isEqualTo(before);
+        assertThat(inClear).as("cleartext packets").isEqualTo(before);
     }
 
     void assertSaid(String node, String words) {
         assertThat(Await.until(SOON, () -> faults(node).anyMatch(it -> it.contains(words))))
-                .as(() -> words + " among " + faults(node).toList())
+                .as(() -> "a fault containing '" + words + "' among " + faults(node).toList())
                 .isTrue();
     }
 
@@ -91,7 +99,7 @@ abstract class HostileHost {
     String fault(String node, String peer) {
         var status = fabric.lab().status(node);
         var tunnel = status == null ? null : status.tunnel(peer);
-        return tunnel == null ? "does not answer yet" : tunnel.fault();
+        return tunnel == null ? "no tunnel status yet" : tunnel.fault();
     }
 
     NodeAnswer.Tunnel tunnel(String node, String peer) {
@@ -110,7 +118,9 @@ abstract class HostileHost {
         return fabric.run(where, command.split(" ", -1));
     }
 
-    /** What somebody else did to a host: undone even if a test fails, for the next one's sake. */
+    /**
+     * A change that other software made to a host. Closing it reverts the change, so that a failed test does not affect the next one.
+     */
     @FunctionalInterface
     interface Foreign extends AutoCloseable {
         @Override

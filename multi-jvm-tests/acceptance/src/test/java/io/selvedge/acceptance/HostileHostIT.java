@@ -18,8 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * What a host's other inhabitants do to a node: network managers, VPNs, daemons. What is ours is
- * healed within seconds; what is theirs is named. Needs root.
+ * Tests interference with a node by other software on its host, such as network managers, VPNs and daemons. The node must restore its own resources within seconds and report conflicting foreign resources. Requires root.
  */
 @Tag("lab")
 class HostileHostIT extends HostileHost {
@@ -45,7 +44,9 @@ class HostileHostIT extends HostileHost {
         assertRoutes("edge1", before);
     }
 
-    /** One by one, and while no node runs. */
+    /**
+     * Removes routes and rules one at a time, and then again while the node is stopped.
+     */
     @Test
     void aNetworkManagerRemovesWhatTheDaemonsLaid() {
         for (var node : List.of("edge1", "cloud1")) {
@@ -70,7 +71,9 @@ class HostileHostIT extends HostileHost {
         assertThat(routing(node)).isEqualTo(expected);
     }
 
-    /** Which of a node's addresses a daemon names as the source is its own affair. */
+    /**
+     * Returns the node's routing rules and routes, without the source addresses that the IKE daemons are free to choose.
+     */
     private List<String> routing(String node) {
         return (run(node, "ip rule show") + run(node, "ip -4 route show table all"))
                 .lines()
@@ -87,7 +90,9 @@ class HostileHostIT extends HostileHost {
         heals("the connector's ipsec0 deleted");
     }
 
-    /** Its rules are those of wg-quick(8), and would lead pods' packets to the uplink. */
+    /**
+     * Installs the routing rules of wg-quick(8), which would send pod traffic to the uplink.
+     */
     @Test
     void aVpnTakesAllAndAFirewallIsReloaded() {
         var way = "ip route %s " + run("ip route show default").strip() + " table 51820";
@@ -95,15 +100,15 @@ class HostileHostIT extends HostileHost {
         var near = "ip rule %s table main suppress_prefixlength 0";
         try (var _ = foreign("edge1", way.formatted("add"), way.formatted("del"));
                 var _ = foreign("edge1", all.formatted("add"), all.formatted("del"))) {
-            heals("a VPN takes all");
+            heals("a VPN captures all traffic");
             try (var talk = fabric.ping("edge1", "edge4")) {
                 LabUnderTest.untilAnswered(List.of(talk), SOON);
-                heals("all of nftables flushed", "nft flush ruleset");
+                heals("nftables ruleset flushed", "nft flush ruleset");
                 assertThat(Await.until(HEALED, () -> run("nft list tables").contains("selvedge\n")))
                         .isTrue();
             }
             try (var _ = foreign("edge1", near.formatted("add"), near.formatted("del"))) {
-                heals("a VPN looks into the main table first");
+                heals("a VPN rule consults the main table first");
             }
         }
     }
@@ -121,7 +126,7 @@ class HostileHostIT extends HostileHost {
     @Test
     void theBridgeLosesItsAddress() {
         heals(
-                "bridge with another address",
+                "bridge address replaced",
                 "ip address flush dev cni0",
                 "ip address add 10.42.7.1/24 dev cni0");
     }
@@ -131,13 +136,15 @@ class HostileHostIT extends HostileHost {
         heals("bridge deleted", "ip link del cni0");
     }
 
-    /** Never thawed: another one takes its place. */
+    /**
+     * The frozen daemons are never resumed, so the node must replace them.
+     */
     @Test
     void anIkeDaemonHangs() throws IOException {
         for (var name : List.of("charon", "direct")) {
             var frozen = fabric.daemon("edge1", name);
             heals(name + " frozen", "kill -STOP " + frozen.pid());
-            assertThat(Await.within(HEALED, () -> !frozen.isAlive())).as("%s ended", name).isTrue();
+            assertThat(Await.within(HEALED, () -> !frozen.isAlive())).as("%s has exited", name).isTrue();
         }
         var both = List.of(fabric.daemon("edge1", "charon"), fabric.daemon("edge1", "direct"));
         heals(
@@ -161,7 +168,9 @@ class HostileHostIT extends HostileHost {
         assertThat(Await.until(HEALED, () -> !monitor.isAlive())).isTrue();
     }
 
-    /** Sooner than by the look at everything, as two times in a row show. */
+    /**
+     * Deletes two files in a row to show that they are recreated sooner than by the periodic resync.
+     */
     @Test
     void ourFilesAreDeleted() throws IOException {
         var node = fabric.lab().files().resolve("nodes/edge1");
@@ -174,7 +183,9 @@ class HostileHostIT extends HostileHost {
         }
     }
 
-    /** A VPN's, say: probes still pass, and half of a peer's pods are cut off. */
+    /**
+     * With such a route, from a VPN for example, probes still succeed but half of the peer's pods are unreachable.
+     */
     @Test
     void somebodyElsesRouteLeadsPodsAway() {
         try (var _ =
@@ -188,8 +199,7 @@ class HostileHostIT extends HostileHost {
     }
 
     /**
-     * Docker's, say, with an address that the node has too: then the JDK cannot leave a group
-     * there.
+     * Adds a device such as Docker's bridge with an address that the node also has. The JDK then cannot leave a multicast group on that device.
      */
     @Test
     void somebodyElsesDeviceComesAndGoes() {
@@ -203,7 +213,9 @@ class HostileHostIT extends HostileHost {
                 .isTrue();
     }
 
-    /** A plant numbers its machines from 10/8, too: they are reached, and so is the cloud. */
+    /**
+     * A site may also number its hosts from 10.0.0.0/8. Both those hosts and the cloud must stay reachable.
+     */
     @Test
     void theLanLiesInTheClusterCidr() {
         var address = "ip address %s 10.244.77.%d/24 dev %s";
@@ -223,12 +235,15 @@ class HostileHostIT extends HostileHost {
             }
             assertThat(answers("edge1-a", fabric.lab().podAddress("cloud1-a"))).isTrue();
         } finally {
-            // The LAN's own count, for they are from the fabric's prefix.
+            // Packets of the LAN are counted as cleartext, because their addresses are in the
+            // cluster CIDR.
             inClear = fabric.clearTextPackets();
         }
     }
 
-    /** A carrier's NAT numbers its customers from the very prefix that the fabric drew. */
+    /**
+     * A carrier-grade NAT assigns customer addresses from the same prefix that the fabric has chosen.
+     */
     @Test
     void theUplinkLiesInTheFabricCidr() {
         var own = fabric.lab().fabric().member("edge3").fabricAddress();
@@ -261,7 +276,8 @@ class HostileHostIT extends HostileHost {
             assertAnswers("edge3-a", fabric.lab().podAddress("cloud1-a"));
         } finally {
             edge.ip(List.of("link set eth0 up", "route replace default via 192.168.60.1"));
-            inClear = fabric.clearTextPackets(); // The uplink's own, as of a LAN.
+            inClear = fabric.clearTextPackets(); // The uplink's own packets are counted as
+                                                 // cleartext too.
         }
     }
 
@@ -276,7 +292,9 @@ class HostileHostIT extends HostileHost {
         }
     }
 
-    /** The pod of before is named, and a new one is reached. */
+    /**
+     * Applies the new pod CIDR, then checks that the old pod is reported and that a new pod is reachable.
+     */
     private void renumber(Path nodes, String range) {
         var former = fabric.lab().podAddress("edge3-a");
         fabric.lab().applyManifests(nodes);
@@ -286,14 +304,16 @@ class HostileHostIT extends HostileHost {
         assertAnswers("cloud1-a", fabric.lab().podAddress("edge3-a"));
     }
 
-    /** And no router says so: what is too large is found, named, and not sent. */
+    /**
+     * No router sends an ICMP error. The node must discover the path MTU, report it, and stop sending larger packets.
+     */
     @Test
     void aPathTakesOnlySmallPackets() throws IOException {
         try (var _ = hole("wan");
                 var _ = hole("box-plant-a");
                 var _ = hole("box-edge4");
                 var _ = hole("box-cloud")) {
-            restart(); // Or it would look again only in minutes.
+            restart(); // Otherwise the next path MTU search is minutes away.
             assertThat(
                             Await.until(
                                     Duration.ofSeconds(90),
@@ -303,14 +323,16 @@ class HostileHostIT extends HostileHost {
             assertThat(run("ip route show table 219"))
                     .containsPattern("10.244.4.0/24 .* mtu 12\\d\\d");
             assertThat(download())
-                    .as("from a peer that may know nothing of it yet")
+                    .as("download from a peer that may not know the path MTU yet")
                     .hasSize(DOWNLOAD);
         } finally {
             restart();
         }
     }
 
-    /** By TCP, from the pod of edge4 to that of edge1. */
+    /**
+     * Downloads data over TCP from the pod of edge4 to the pod of edge1.
+     */
     private String download() throws IOException {
         var serve =
                 List.of("socat", "TCP-LISTEN:9000,reuseaddr", "SYSTEM:yes | head -c " + DOWNLOAD);
@@ -341,8 +363,7 @@ class HostileHostIT extends HostileHost {
     }
 
     /**
-     * The runtime starts pods before the node: all that the machine has then is what its boot unit
-     * loads.
+     * The container runtime starts pods before the node agent. Until the agent runs, only the firewall that the boot unit loads protects the host.
      */
     @Test
     void aMachineBootsClosed() {
@@ -355,13 +376,15 @@ class HostileHostIT extends HostileHost {
             long counted = fabric.clearTextPackets();
             long started = System.nanoTime();
             fabric.lab().process("edge1").start();
-            assertThat(counted).as("before the node is there").isEqualTo(inClear);
+            assertThat(counted).as("cleartext packets before the node agent starts").isEqualTo(inClear);
             LabUnderTest.untilAnswered(List.of(toCloud, toEdge), SOON);
-            fabric.figure("booted: pods answer after %.1f s".formatted(since(started)));
+            fabric.figure("pods answer %.1f s after the node agent started at boot".formatted(since(started)));
         }
     }
 
-    /** The last of all: from here on edge1 talks in clear text, as any host. */
+    /**
+     * Must run last, and so have the last name in alphabetical order: afterwards edge1 sends cleartext like any other host.
+     */
     @Test
     void uninstallingLeavesNoTrace() throws IOException, InterruptedException {
         fabric.lab().process("edge1").kill();
@@ -388,7 +411,9 @@ class HostileHostIT extends HostileHost {
         return fabric.lab().netns("edge1").name();
     }
 
-    /** The JVM and the IKE daemons end without a word. */
+    /**
+     * Kills the JVM and the given IKE daemons without a clean shutdown.
+     */
     private void powerOff(String node, String... daemons) throws IOException {
         fabric.lab().process(node).kill();
         for (var name : daemons) {
@@ -398,7 +423,9 @@ class HostileHostIT extends HostileHost {
         }
     }
 
-    /** Another IKE daemon was first at boot; when it goes, the node takes its ports again. */
+    /**
+     * Another IKE daemon bound the ports first at boot. The node must take them over when that daemon exits.
+     */
     @ParameterizedTest
     @CsvSource({"edge1, charon direct", "cloud1, charon"})
     void thePortsOfIkeAreTaken(String node, String daemons) throws IOException {
@@ -417,7 +444,7 @@ class HostileHostIT extends HostileHost {
         long freed = System.nanoTime();
         fabric.awaitCalm();
         fabric.figure(
-                "ports of IKE free again on %s: all paths at their best after %.1f s"
+                "IKE ports released on %s: all paths optimal after %.1f s"
                         .formatted(node, since(freed)));
     }
 
@@ -432,7 +459,9 @@ class HostileHostIT extends HostileHost {
         return new ProcessBuilder(fabric.lab().netns(node).command(command)).start();
     }
 
-    /** Does it to edge1, whose pod then reaches the cloud and another edge again. */
+    /**
+     * Runs the commands on edge1, and asserts that its pod reaches the cloud and another edge again.
+     */
     private void heals(String what, String... commands) {
         Stream.of(commands).forEach(this::run);
         long done = System.nanoTime();
@@ -440,7 +469,7 @@ class HostileHostIT extends HostileHost {
                 var toEdge = fabric.ping("edge1", "edge4")) {
             LabUnderTest.untilAnswered(List.of(toCloud, toEdge), HEALED);
         }
-        fabric.figure("%s: healed after %.1f s".formatted(what, since(done)));
+        fabric.figure("%s: recovered after %.1f s".formatted(what, since(done)));
         fabric.awaitCalm();
     }
 }

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two connectors that share their tunnels out, and two edges that only a relay joins (Q3). */
+/**
+ * Tests two connectors that distribute their tunnels over IKE worker daemons, with two edges that can reach each other only through a relay.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
@@ -59,7 +61,7 @@ class IkeWorkersIT {
         awaitCarried(MAIN, MAIN);
         try (var pinger = fabric.ping("edge1", "edge2")) {
             enableWorkers();
-            fabric.figure("switched on: " + LabUnderTest.stop(pinger));
+            fabric.figure("workers enabled: " + LabUnderTest.stop(pinger));
         }
         assertThat(device("cloud1", "edge1")).isNotEqualTo(device("cloud1", "edge2"));
     }
@@ -71,7 +73,7 @@ class IkeWorkersIT {
         var name = device("cloud2", "edge1").replace("ipsec", "ike-");
         var dead = fabric.daemon("cloud2", name);
         dead.destroyForcibly();
-        until("it is replaced", () -> fabric.isReplaced(dead, "cloud2", name));
+        until("the killed worker is replaced", () -> fabric.isReplaced(dead, "cloud2", name));
         awaitCarried(WORKER, WORKER);
 
         var successor = fabric.daemon("cloud2", name);
@@ -103,7 +105,7 @@ class IkeWorkersIT {
         enableWorkers();
         fabric.lab().cut(Cut.of("edge2", null));
         fabric.lab().applyManifests(EXAMPLE.resolve("fabric.yaml"));
-        until("all are gone", () -> CONNECTORS.stream().allMatch(this::hasNoWorker));
+        until("all workers are removed", () -> CONNECTORS.stream().allMatch(this::hasNoWorker));
         fabric.lab().healAll();
 
         awaitCarried(MAIN, MAIN);
@@ -123,10 +125,12 @@ class IkeWorkersIT {
                 .noneMatch(line -> line.matches(".*(ipsec[1-8]|lookup 23[1-8]|:451[1-8])\\b.*"));
     }
 
-    /** Until both connectors reach the two edges by such devices, and pods talk. */
+    /**
+     * Waits until both connectors route to edge1 and edge2 through devices that match the two patterns, and the pods of the edges reach each other.
+     */
     private void awaitCarried(String first, String second) {
         until(
-                "by %s and %s".formatted(first, second),
+                "edge1 is routed through %s and edge2 through %s".formatted(first, second),
                 () ->
                         CONNECTORS.stream()
                                         .allMatch(each ->
@@ -141,7 +145,9 @@ class IkeWorkersIT {
         }
     }
 
-    /** Empty without a path. */
+    /**
+     * Returns the device through which the connector routes to the edge's pod, or an empty string if there is no route.
+     */
     private String device(String connector, String edge) {
         return fabric.run(
                         connector,

@@ -16,7 +16,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A real Prometheus that scrapes all nodes of a lab, with our rules: none of them waits. */
+/**
+ * A real Prometheus server that scrapes all nodes of a lab. It evaluates the shipped alerting rules without their {@code for} clauses, so alerts fire immediately.
+ */
 final class LabPrometheus implements AutoCloseable {
     static final Path MONITORING = LabUnderTest.checkout().resolve("deploy/chart/monitoring");
 
@@ -75,7 +77,9 @@ final class LabPrometheus implements AutoCloseable {
                         .start();
     }
 
-    /** The series that an expression gives now; one that is no PromQL throws. */
+    /**
+     * Returns the current result of a PromQL expression. Throws {@link IOException} if the expression is invalid.
+     */
     JsonNode query(String expression) throws IOException {
         var url =
                 URI.create(
@@ -88,7 +92,9 @@ final class LabPrometheus implements AutoCloseable {
         }
     }
 
-    /** As {@code ALERT NODE}. */
+    /**
+     * Returns the firing alerts, each in the form {@code ALERT NODE}.
+     */
     List<String> firing() throws IOException {
         return query("ALERTS")
                 .valueStream()

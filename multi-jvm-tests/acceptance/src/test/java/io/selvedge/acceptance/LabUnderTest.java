@@ -28,13 +28,14 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The demo's fabric, up with direct paths, and what tests do to it and ask of it. One thread at a
- * time.
+ * A running lab, by default the demo fabric, with helper methods to manipulate and query it from tests. Not thread-safe.
  */
 final class LabUnderTest implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(150);
 
-    /** The pairs of edges that may talk and can meet, and their best path. */
+    /**
+     * The best path for each pair of edges that share a Community and can connect directly.
+     */
     private static final Map<List<String>, String> DIRECT =
             Map.of(
                     List.of("edge1", "edge2"), "lan",
@@ -86,17 +87,23 @@ final class LabUnderTest implements AutoCloseable {
         return names;
     }
 
-    /** After a command added a machine, or removed one. */
+    /**
+     * Reloads the lab after a command has added or removed a host.
+     */
     void look() {
         lab = lab.anew();
     }
 
-    /** A line for whoever reads the log: what was measured. */
+    /**
+     * Prints a measurement to the test log.
+     */
     void figure(String text) {
         progress.print("FIGURE " + text);
     }
 
-    /** Nothing cut, the manifests of the demo, all carrying, all paths at their best. */
+    /**
+     * Heals all network cuts, applies the demo manifests, and waits until all nodes are healthy and use their best paths.
+     */
     void calm() {
         lab.healAll();
         for (var file : List.of("communities.yaml", "nodes.yaml")) {
@@ -107,11 +114,13 @@ final class LabUnderTest implements AutoCloseable {
 
     void awaitCalm() {
         if (!Await.until(PATIENCE, () -> restless().isEmpty())) {
-            throw new AssertionError("after %s: %s".formatted(PATIENCE, restless()));
+            throw new AssertionError("the lab is not stable after %s: %s".formatted(PATIENCE, restless()));
         }
     }
 
-    /** Why it is not calm; empty when it is. */
+    /**
+     * Returns the unhealthy nodes and the suboptimal paths, or an empty list if the lab is stable.
+     */
     List<String> restless() {
         var why = new ArrayList<String>();
         lab.notCarrying().forEach((node, said) -> why.add(node + ": " + said));
@@ -119,14 +128,16 @@ final class LabUnderTest implements AutoCloseable {
             for (var ends : List.of(pair, pair.reversed())) {
                 var path = path(ends.getFirst(), ends.getLast());
                 if (!path.equals(best)) {
-                    why.add("%s %s, not %s".formatted(ends, path, best));
+                    why.add("the path of %s is %s, expected %s".formatted(ends, path, best));
                 }
             }
         });
         return why;
     }
 
-    /** The path that a node says its packets to a peer take; "none" without a tunnel or node. */
+    /**
+     * Returns the path to a peer as the node reports it, or "none" if the node does not respond or has no tunnel to the peer.
+     */
     String path(String node, String peer) {
         var status = lab.status(node);
         var tunnel = status == null ? null : status.tunnel(peer);
@@ -147,7 +158,9 @@ final class LabUnderTest implements AutoCloseable {
                 .toList();
     }
 
-    /** The operations of all drivers of all nodes since their start, with the last cause. */
+    /**
+     * Returns the operation count and the cause of the last operation for every driver of every node, counted since the node started.
+     */
     SortedMap<String, String> operations() {
         var all = new TreeMap<String, String>();
         for (var status : statuses()) {
@@ -161,17 +174,18 @@ final class LabUnderTest implements AutoCloseable {
     }
 
     /**
-     * Until the cloud can ask every node. On a busy machine edges begin their cluster plane up to
-     * two minutes after their tunnels.
+     * Waits until all nodes are members of the Akka cluster, so that the cloud node can query them. On an overloaded host, edges join up to two minutes after their tunnels are established.
      */
     void awaitClusterPlane() {
         long all = lab.topology().nodes().size();
         if (!Await.until(PATIENCE, () -> membersUp().getOrDefault("cloud1", 0L) == all)) {
-            throw new AssertionError("Up after %s: %s".formatted(PATIENCE, membersUp()));
+            throw new AssertionError("not all Akka cluster members are Up after %s: %s".formatted(PATIENCE, membersUp()));
         }
     }
 
-    /** Which node sees how many members Up. */
+    /**
+     * Returns, for each node, the number of Akka cluster members that the node sees as Up.
+     */
     SortedMap<String, Long> membersUp() {
         var up = new TreeMap<String, Long>();
         for (var status : statuses()) {
@@ -189,13 +203,17 @@ final class LabUnderTest implements AutoCloseable {
         return up;
     }
 
-    /** Pings from the pod of one node to the pod of another. */
+    /**
+     * Starts pinging from the pod of one node to the pod of another node.
+     */
     Pinger ping(String from, String to) {
         return Pinger.start(
                 from + "->" + to, lab.netns(from + "-a"), null, lab.podAddress(to + "-a"));
     }
 
-    /** Pings from the fabric address of one node to that of another. */
+    /**
+     * Starts pinging from the fabric address of one node to the fabric address of another node.
+     */
     Pinger pingFabric(String from, String to) {
         return Pinger.start(from + "=>" + to, lab.netns(from), fabric(from), fabric(to));
     }
@@ -208,13 +226,15 @@ final class LabUnderTest implements AutoCloseable {
         return Pinger.stop(List.of(pinger)).getFirst();
     }
 
-    /** Stops them. A loss is told with what each node dropped, did and logged last. */
+    /**
+     * Stops the pingers and asserts that no ping was lost. The failure message includes each node's drop counters and last log lines.
+     */
     void assertNothingLost(List<Pinger> pingers) {
         var reports = Pinger.stop(pingers);
         if (reports.stream().allMatch(report -> report.lostAt().isEmpty())) {
             return;
         }
-        var told = new StringBuilder("at %s: %s".formatted(Instant.now(), reports));
+        var told = new StringBuilder("pings were lost (checked at %s): %s".formatted(Instant.now(), reports));
         for (var node : answering()) {
             told.append("\n%s dropped %s".formatted(node.node(), node.document().get("drops")));
             log(node.node())
@@ -229,7 +249,9 @@ final class LabUnderTest implements AutoCloseable {
         throw new AssertionError(told);
     }
 
-    /** How long until none of them is answered for a second. */
+    /**
+     * Waits until none of the pingers gets a reply for one second, and returns the time until that second started.
+     */
     static Duration untilSilent(List<Pinger> pingers, Duration patience) {
         long start = System.nanoTime();
         while (System.nanoTime() - start < patience.toNanos()) {
@@ -239,12 +261,12 @@ final class LabUnderTest implements AutoCloseable {
                 return Duration.ofNanos(now - start);
             }
         }
-        throw new AssertionError("still answered after " + patience);
+        throw new AssertionError("pings are still answered after " + patience);
     }
 
     private static boolean anyAnswered(List<Pinger> pingers, List<Integer> sent) {
         for (int i = 0; i < pingers.size(); i++) {
-            // One that was under way when the look began is none.
+            // Ignore a ping that was already in flight when the check started.
             if (pingers.get(i).answeredAfter(sent.get(i) + 1)) {
                 return true;
             }
@@ -252,7 +274,9 @@ final class LabUnderTest implements AutoCloseable {
         return false;
     }
 
-    /** How long until each of them is answered. */
+    /**
+     * Waits until every pinger gets a reply to a new ping, and returns the time that this took.
+     */
     static Duration untilAnswered(List<Pinger> pingers, Duration patience) {
         long start = System.nanoTime();
         var sent = pingers.stream().map(Pinger::highest).toList();
@@ -270,12 +294,14 @@ final class LabUnderTest implements AutoCloseable {
                             return silent.isEmpty();
                         });
         if (!answered) {
-            throw new AssertionError("not answered after " + patience + ": " + silent);
+            throw new AssertionError("pings are still unanswered after " + patience + ": " + silent);
         }
         return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /** Runs it on a node, or in a pod; it has to succeed. */
+    /**
+     * Runs a command on a node or in a pod and returns its output. Fails the test if the command fails.
+     */
     String run(String where, String... command) {
         var result = Exec.run(lab.netns(where).command(List.of(command)), "");
         if (result.code() != 0) {
@@ -284,19 +310,25 @@ final class LabUnderTest implements AutoCloseable {
         return result.out();
     }
 
-    /** Asks a node over its Unix socket. */
+    /**
+     * Sends a request line to the node's Unix socket and returns the response.
+     */
     String ask(String node, String line) throws IOException {
         var client = new LineClient(data(node).resolve("node.sock"), PATIENCE);
         return new String(client.ask(line), StandardCharsets.UTF_8);
     }
 
-    /** The process of one of a node's IKE daemons: {@code charon} or {@code direct}. */
+    /**
+     * Returns the process of one of a node's IKE daemons, such as {@code charon} or {@code direct}.
+     */
     ProcessHandle daemon(String node, String name) throws IOException {
         var pid = Files.readString(data(node).resolve(name).resolve("charon.pid")).strip();
         return ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
     }
 
-    /** Whether another process has taken the place of a node's daemon that died. */
+    /**
+     * Returns whether a new process has replaced the node's IKE daemon that died.
+     */
     boolean isReplaced(ProcessHandle dead, String node, String name) {
         try {
             var now = daemon(node, name);
@@ -321,7 +353,7 @@ final class LabUnderTest implements AutoCloseable {
     @Override
     public void close() {
         try {
-            figure("%d answers of DNS, none failed, none wrong".formatted(names.end()));
+            figure("%d DNS responses, all correct".formatted(names.end()));
         } finally {
             session.down();
         }

@@ -32,10 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A plant's fortunes. It gets a machine more, which is stolen. Its certificates run out, and their
- * CA is replaced. Then it loses its uplink and its power, and comes back with other addresses: two
- * edges that know their Community from earlier find each other with nothing but their LAN. Needs
- * root.
+ * Tests a sequence of events at one site. First a host is added and then revoked as if stolen. Next the certificates expire and their CA is replaced. Finally the site loses its uplink and power and restarts with new addresses, so that two edges with a stored Community must find each other over the LAN alone. Requires root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
@@ -45,7 +42,9 @@ class LanIT {
     private static final Duration PROMISED = Duration.ofSeconds(30);
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    /** The address of each edge of the plant before and after. */
+    /**
+     * The old and the new address of each edge at the site.
+     */
     private static final Map<String, List<String>> MOVES =
             Map.of(
                     "edge1", List.of("192.168.50.11", "192.168.50.21"),
@@ -53,7 +52,7 @@ class LanIT {
 
     @TempDir private Path folder = Path.of("");
 
-    @SuppressWarnings("NullAway.Init") // by up(), before any test
+    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @BeforeAll
@@ -65,9 +64,9 @@ class LanIT {
     @AfterAll
     static void down() {
         try (var ended = fabric) {
-            assertThat(ended.clearTextPackets()).as("packets outside ESP, ever").isZero();
+            assertThat(ended.clearTextPackets()).as("cleartext packets during all tests").isZero();
             assertThat(ended.log("edge1"))
-                    .as("what its JVM says of its options")
+                    .as("the JVM reports no errors about its options")
                     .doesNotContain("[error]");
         }
     }
@@ -78,7 +77,7 @@ class LanIT {
         long began = System.nanoTime();
         assertThat(selvedge("lab", "add", "edge5", "--site", "plant-a", "--community", "line-1"))
                 .contains("edge5 is a node, and its pods reach all that they may");
-        fabric.figure("a machine is added in %.1f s".formatted(since(began)));
+        fabric.figure("host added in %.1f s".formatted(since(began)));
         fabric.look();
         var friends = List.of(fabric.ping("edge5", "edge1"), fabric.ping("edge4", "edge5"));
         LabUnderTest.untilAnswered(friends, SOON);
@@ -95,9 +94,9 @@ class LanIT {
         Await.pass(Duration.ofSeconds(4));
         assertThat(Pinger.stop(pings))
                 .allSatisfy(report -> assertThat(report.lost()).isEqualTo(report.sent()));
-        assertThat(peersOf("edge5")).as("who has a tunnel to a revoked node").isEmpty();
+        assertThat(peersOf("edge5")).as("nodes with a tunnel to the revoked node").isEmpty();
         assertThat(selvedge("diff", "--delete", "community/line-1"))
-                .as("it has nothing left to lose")
+                .as("the revoked node has no connectivity left to lose")
                 .contains("edge1")
                 .doesNotContain("edge5");
 
@@ -109,13 +108,15 @@ class LanIT {
     private String selvedge(String... command) throws IOException, InterruptedException {
         var words = new ArrayList<>(List.of(command));
         words.addAll(List.of("--lab", fabric.lab().name()));
-        var forked = ForkedSelvedge.start(folder.resolve("said"), words.toArray(String[]::new));
+        var forked = ForkedSelvedge.start(folder.resolve("output"), words.toArray(String[]::new));
         assertThat(forked.process().waitFor(150, TimeUnit.SECONDS)).isTrue();
         assertThat(forked.process().exitValue()).as(forked.said()).isZero();
         return forked.said();
     }
 
-    /** Who has a tunnel to it. */
+    /**
+     * Returns the nodes that have a tunnel to the given peer.
+     */
     private static List<String> peersOf(String peer) {
         return fabric.lab().topology().nodes().stream()
                 .map(LabTopology.Node::name)
@@ -123,7 +124,9 @@ class LanIT {
                 .toList();
     }
 
-    /** I2, with certificates that last for twenty seconds. */
+    /**
+     * Uses certificates that are valid for 20 seconds.
+     */
     @Test
     @Order(2)
     void certificatesAndTheirCaAreReplacedUnderPing() throws IOException, InterruptedException {
@@ -146,13 +149,13 @@ class LanIT {
         await().atMost(PATIENCE)
                 .until(() -> !fabric.ask("edge1", "status").contains("certificate ran out"));
         fabric.figure(
-                "a certificate that ran out is renewed %.1f s after the heal"
+                "expired certificate renewed %.1f s after the cut was healed"
                         .formatted(since(healed)));
 
         assertThat(selvedge("authority", "rollover")).contains("believe no other");
         fabric.ask("edge1", "restart-cluster");
         var before = Files.readString(renewed);
-        await("connections that are new")
+        await("the certificate is renewed over a new connection")
                 .atMost(PATIENCE)
                 .until(() -> !Files.readString(renewed).equals(before));
         assertThat(Pinger.stop(pings)).allSatisfy(report -> assertThat(report.lost()).isZero());
@@ -171,18 +174,16 @@ class LanIT {
         long started = System.nanoTime();
         assertThat(Await.until(PROMISED, LanIT::bothAnswer)).isTrue();
         assertThat(Await.within(Duration.ofSeconds(3), LanIT::met))
-                .as("met while no announcement passes")
+                .as("the edges connected while announcements were blocked")
                 .isFalse();
 
-        fabric.run("box-plant-a", "nft", "delete", "table", "bridge", "deaf");
+        fabric.run("box-plant-a", "nft", "delete", "table", "bridge", "blocked");
         long heard = System.nanoTime();
         var pings = List.of(fabric.ping("edge1", "edge2"), fabric.ping("edge2", "edge1"));
-        assertThat(Await.until(PROMISED, LanIT::met)).as("met").isTrue();
+        assertThat(Await.until(PROMISED, LanIT::met)).as("the edges connected over the LAN").isTrue();
         LabUnderTest.untilAnswered(pings, PROMISED);
         fabric.figure(
-                "a plant alone: pods talk %.1f s after the first announcement passed, %.1f s after"
-                                .formatted(since(heard), since(started))
-                        + " the start (promise 30)");
+                ("isolated site: pods connected %.1f s after announcements were" + " unblocked, %.1f s after").formatted(since(heard), since(started)) + " the start (guarantee: 30 s)");
         assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(PROMISED);
         pings.forEach(Pinger::close);
         theyKnowWhereTheOtherIs();
@@ -192,7 +193,7 @@ class LanIT {
         assertThat(Await.until(SOON, () -> held("edge1").equals(held("edge2"))))
                 .as("%s and %s", held("edge1"), held("edge2"))
                 .isTrue();
-        // What was begun to the old ones ends soon after.
+        // IKE SAs that were initiated to the old addresses are deleted shortly afterwards.
         assertThat(Await.until(SOON, () -> MOVES.values().stream().allMatch(LanIT::isKnownAnew)))
                 .as(associations("edge1"))
                 .isTrue();
@@ -207,7 +208,9 @@ class LanIT {
         return MOVES.keySet().stream().noneMatch(edge -> held(edge).isEmpty());
     }
 
-    /** The JVM and the IKE daemons end without a word. */
+    /**
+     * Kills the JVM and the IKE daemons without a clean shutdown.
+     */
     private static void powerOff(String edge) throws IOException {
         fabric.lab().process(edge).kill();
         for (var daemon : List.of("charon", "direct")) {
@@ -228,13 +231,15 @@ class LanIT {
         fabric.run(node, ("ip " + arguments).split(" "));
     }
 
-    /** Until the table goes, the plant's switch passes no announcement on. */
+    /**
+     * Makes the site's switch drop LAN announcements until the nftables table is deleted.
+     */
     private static void deafen() {
         for (var line :
                 List.of(
-                        "add table bridge deaf",
-                        "add chain bridge deaf seen { type filter hook forward priority -160; }",
-                        "add rule bridge deaf seen udp dport 7947 counter drop")) {
+                        "add table bridge blocked",
+                        "add chain bridge blocked seen { type filter hook forward priority -160; }",
+                        "add rule bridge blocked seen udp dport 7947 counter drop")) {
             fabric.run("box-plant-a", "nft", line);
         }
     }
@@ -244,7 +249,9 @@ class LanIT {
                 && fabric.path("edge2", "edge1").equals("lan");
     }
 
-    /** The digests of the scopes of single nodes that an edge holds; empty while it is silent. */
+    /**
+     * Returns the digests of the per-node scopes that an edge stores, or an empty map if the edge does not respond.
+     */
     private static Map<String, String> held(String edge) {
         var held = new TreeMap<String, String>();
         var status = fabric.lab().status(edge);
@@ -255,7 +262,9 @@ class LanIT {
         return held;
     }
 
-    /** The IKE associations of an edge's direct tunnels, with their addresses. */
+    /**
+     * Returns the listing of the IKE SAs of an edge's direct tunnels, including their addresses.
+     */
     private static String associations(String edge) {
         var vici = fabric.lab().files().resolve("nodes/%s/data/direct/charon.vici".formatted(edge));
         return fabric.run(edge, "swanctl", "--list-sas", "--uri", "unix://" + vici);

@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * KubeEdge's MetaServer on an edge that is cut off and does not know it yet, as edgecore 1.23.1 was
- * seen to be: ten seconds for each answer, an empty list for what it never stored, a pod as it was
- * minutes ago, and by watch one that is long deleted.
+ * A fake of KubeEdge's MetaServer on an edge that has lost the cloud but has not noticed yet. It behaves as observed with edgecore 1.23.1: each response takes ten seconds, a resource that was never cached yields an empty list, a pod list is minutes out of date, and a watch returns a pod that was deleted long ago.
  */
 final class MetaServerDouble implements AutoCloseable {
     static final int PORT = 10550;

@@ -29,8 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Asks the edges of a lab for names, ten times a second, whatever is done to them meanwhile.
- * Silence is no fault, as some are off; any other answer than the right one is.
+ * Sends ten DNS queries per second to the edges of a lab for as long as the tests run, and records every incorrect response. A missing response is not an error, because tests stop nodes.
  */
 final class NameWatch {
     private static final InetSocketAddress SERVER = new InetSocketAddress("169.254.25.10", 53);
@@ -42,9 +41,9 @@ final class NameWatch {
                     Map.of(
                             "10-244-1-9.default.pod.cluster.local",
                             "NOERROR [10.244.1.9]",
-                            "nobody.default.svc.cluster.local",
+                            "missing.default.svc.cluster.local",
                             "NXDOMAIN []",
-                            "nobody.default.svc.global",
+                            "missing.default.svc.global",
                             "NXDOMAIN []"));
     private final List<String> wrong = new CopyOnWriteArrayList<>();
     private final AtomicLong answers = new AtomicLong();
@@ -61,7 +60,9 @@ final class NameWatch {
         var _ = asker.scheduleWithFixedDelay(this::ask, 0, PACE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** One more name, which all edges know from now on. */
+    /**
+     * Adds a name that all edges must resolve to the given address from now on.
+     */
     void expect(String name, String address) {
         right.put(name, "NOERROR [" + address + "]");
     }
@@ -78,7 +79,8 @@ final class NameWatch {
                         true);
         var packet = new DatagramPacket(new byte[DnsQuery.UDP_MAX], DnsQuery.UDP_MAX);
         try (var socket = edge.inside(DatagramSocket::new)) {
-            // From the address itself, so that nothing leaves a machine that lacks it.
+            // Send only if the host has the server address itself, so that no query leaves the
+            // host.
             socket.connect(SERVER);
             if (!socket.getLocalAddress().equals(SERVER.getAddress())) {
                 return;
@@ -92,7 +94,7 @@ final class NameWatch {
         var response = DnsResponse.parse(packet.getData());
         var said =
                 response == null
-                        ? "nonsense"
+                        ? "malformed"
                         : response.sections().rcode()
                                 + " "
                                 + response.sections().answers().stream()
@@ -100,16 +102,16 @@ final class NameWatch {
                                         .toList();
         answers.incrementAndGet();
         if (!said.equals(right.get(name))) {
-            wrong.add("%s: %s is %s".formatted(edge.name(), name, said));
+            wrong.add("%s: the response for %s was %s".formatted(edge.name(), name, said));
         }
     }
 
     /**
-     * Ends it, and gives how many answers there were; throws if any was wrong, or there was none.
+     * Stops querying and returns the number of responses. Fails the test if a response was incorrect or if there was no response at all.
      */
     long end() {
         asker.close();
-        assertThat(wrong).as("wrong answers, of %s", answers).isEmpty();
+        assertThat(wrong).as("incorrect DNS responses out of %s", answers).isEmpty();
         assertThat(answers).hasPositiveValue();
         return answers.get();
     }

@@ -50,8 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.w3c.dom.Element;
 
 /**
- * O2, O3, O5: what an operator has beside a fabric of plain hosts, and how it leaves them. Needs
- * root.
+ * Tests the operational tools on a fabric of plain hosts: inspection commands, support bundles, alerts and uninstalling. Requires root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
@@ -90,7 +89,8 @@ class OperationsIT {
                                 "cluster-info.schema.json",
                                 on("cloud1", "cluster-info", "-o", "json")))
                 .isEmpty();
-        // The audit reads the journal after the fact, and what edges report later still.
+        // The audit projection reads the journal asynchronously, and reports from edges arrive
+        // later still.
         await().atMost(PATIENCE)
                 .untilAsserted(() -> {
                     var picture = picture();
@@ -104,7 +104,7 @@ class OperationsIT {
         await().atMost(PATIENCE)
                 .untilAsserted(() ->
                         assertThat(on("cloud1", "status"))
-                                .as("what its filter dropped")
+                                .as("the status shows the packets that the filter of" + " edge2 dropped")
                                 .containsPattern("edge2 +carries +\\d{2,} "));
 
         var config = "--config=" + files("edge1").resolve("node.conf");
@@ -230,7 +230,7 @@ class OperationsIT {
             }
         }
         assertThat(found("for: (\\w+)", rules))
-                .as("longer than anything that the demo does")
+                .as("alerts wait longer than any disruption in the demo lasts")
                 .hasSameSizeAs(found("alert: (\\w+)", rules))
                 .allMatch(time -> DurationArgument.parse(time).toMinutes() >= 5);
     }
@@ -258,8 +258,7 @@ class OperationsIT {
     }
 
     /**
-     * It is cut off; one daemon was killed and the other hangs; its keys are damaged; a route was
-     * taken.
+     * Uninstalls an isolated node that has one killed and one frozen IKE daemon, damaged enrollment files and a missing route.
      */
     @Test
     @Order(4)
@@ -327,7 +326,9 @@ class OperationsIT {
         return result.out();
     }
 
-    /** On a node's host, whose units are in a folder of the test's. */
+    /**
+     * Runs a {@code selvedge} command on a node's host, with the systemd and tmpfiles directories bind-mounted from the test directory.
+     */
     private static Exec.Result selvedge(String node, String... arguments) {
         var command =
                 new ArrayList<>(

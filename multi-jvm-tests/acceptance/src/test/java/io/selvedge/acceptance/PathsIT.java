@@ -36,7 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Two connectors, and an edge behind each kind of NAT: what befalls them, under ping. */
+/**
+ * Tests NAT traversal and connector failover while pings are running, with two connectors and an edge behind each type of NAT.
+ */
 @Tag("alone")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -45,28 +47,36 @@ import org.junit.jupiter.params.provider.EnumSource;
 class PathsIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    /** Well below what dead peer detection takes; 'selvedge bench failover' has the figure. */
+    /**
+     * The time allowed for a failover, which is well below that of dead peer detection. {@code selvedge bench failover} measures the actual time.
+     */
     private static final Duration SOON = Duration.ofSeconds(12);
 
-    /** Back for less, a connector that goes again is waited for twice as long. */
+    /**
+     * The time for which a connector must be back before it fails again. After a shorter time, edges wait twice as long before they return to it.
+     */
     private static final Duration FORGIVEN = Duration.ofSeconds(7);
 
     /**
-     * How many pings, sent 50 ms apart, a new tunnel may lose. The connector sends on the new
-     * CHILD_SA before the edge has installed it. This is a limit of the product; see "Packet loss
-     * when a tunnel is replaced" in docs/paths.md.
+     * The maximum number of pings, sent 50 ms apart, that a new tunnel may lose. The connector sends on the new CHILD_SA before the edge has installed it. This is a limit of the product; see "Packet loss when a tunnel is replaced" in docs/paths.md.
      */
     static final int MAX_LOST_PER_NEW_TUNNEL = 4;
 
-    /** By then the carrier's NAT has forgotten a mapping that nobody keeps. */
+    /**
+     * The time after which the carrier-grade NAT has dropped a mapping that is not kept alive.
+     */
     private static final Duration FORGOTTEN = Duration.ofSeconds(35);
 
-    /** In an answer that has passed the two nodes and no relay. */
+    /**
+     * The TTL of a ping reply that has passed through the two nodes and no relay.
+     */
     private static final String DIRECT = "ttl=62";
 
     private static final Path EXAMPLE = LabUnderTest.checkout().resolve("examples/paths");
 
-    /** By the kinds of their NATs: see the example's lab.yaml. */
+    /**
+     * The pairs of edges whose NAT types allow UDP hole punching; see the example's lab.yaml.
+     */
     private static final List<String> PUNCHED =
             List.of("1-2", "1-5", "2-5", "3-5", "3-6", "3-7", "6-7");
 
@@ -85,7 +95,7 @@ class PathsIT {
     }
 
     @BeforeEach
-    void calm() {
+    void startFromStableLab() {
         awaitCalm();
     }
 
@@ -96,7 +106,7 @@ class PathsIT {
         assertThat(way("edge1", "edge3")).matches("relay \\(cloud[12]\\)");
         assertThat(ping("edge1", "edge2")).contains(DIRECT);
         assertThat(associations("edge6", "direct"))
-                .as("hairpin: by the outside of the NAT that both are behind")
+                .as("the edges connect through the public side of their shared NAT" + " (hairpinning)")
                 .containsPattern("remote 'edge7' @ \\S+\\[24501]");
         assertThat(ping("edge6", "edge7")).contains(DIRECT);
     }
@@ -138,7 +148,7 @@ class PathsIT {
                                         () ->
                                                 carrier("edge1").equals(other)
                                                         && carrier("edge3").equals(other)))
-                        .as("both have left %s", first)
+                        .as("both edges have failed over from %s", first)
                         .isTrue();
                 LabUnderTest.untilAnswered(pingers, SOON);
                 fabric.figure(outage + ": " + Pinger.stop(pingers));
@@ -146,11 +156,11 @@ class PathsIT {
             } finally {
                 outage.end(fabric.lab(), first);
             }
-            until("edge1 is back", () -> carrier("edge1").equals(first));
+            until("edge1 has returned to its first connector", () -> carrier("edge1").equals(first));
             awaitCalm();
             Await.pass(FORGIVEN);
             var reports = Pinger.stop(pingers);
-            fabric.figure(outage + ", return: " + reports);
+            fabric.figure(outage + ", failback: " + reports);
             assertThat(reports)
                     .allSatisfy(report ->
                             assertThat(report.lostAt())
@@ -178,7 +188,7 @@ class PathsIT {
                                                     && carrier("edge3").equals("cloud1")))
                     .isTrue();
             LabUnderTest.untilAnswered(List.of(relayed, behind), SOON);
-            fabric.figure("half cut: " + Pinger.stop(List.of(relayed, behind)));
+            fabric.figure("no common connector: " + Pinger.stop(List.of(relayed, behind)));
             assertThat(ping("edge1", "edge3")).contains("ttl=60");
         } finally {
             lab.healAll();
@@ -195,17 +205,17 @@ class PathsIT {
                 "table inet strict { chain each { type filter hook forward priority -10; policy drop; }; }");
         try (var relayed = fabric.ping("edge1", "edge3")) {
             until(
-                    "both have left " + first,
+                    "both edges have failed over from " + first,
                     () ->
                             Stream.of("edge1", "edge3")
                                     .noneMatch(edge ->
                                             fabric.status(edge).connectors().contains(first)));
             LabUnderTest.untilAnswered(List.of(relayed), PATIENCE);
-            fabric.figure("forwards nothing: " + Pinger.stop(List.of(relayed)));
+            fabric.figure("connector stops forwarding: " + Pinger.stop(List.of(relayed)));
         } finally {
             fabric.run(first, "nft", "delete table inet strict");
         }
-        until("edge1 is back", () -> carrier("edge1").equals(first));
+        until("edge1 has returned to its first connector", () -> carrier("edge1").equals(first));
     }
 
     @Test
@@ -217,7 +227,7 @@ class PathsIT {
                 "table inet strict { chain each { type filter hook forward priority -10; meta l4proto udp drop; }; }");
         try {
             until(
-                    "both go by TCP",
+                    "the tunnels to both connectors use TCP",
                     () ->
                             Stream.of("cloud1", "cloud2")
                                     .allMatch(
@@ -237,7 +247,7 @@ class PathsIT {
             fabric.run("box-office", "nft", "delete table inet strict");
         }
         until(
-                "both go by UDP",
+                "the tunnels to both connectors use UDP",
                 () ->
                         Stream.of("cloud1", "cloud2")
                                 .allMatch(connector ->
@@ -260,7 +270,7 @@ class PathsIT {
                                         + "  connectorPort: 4567\n"));
 
         until(
-                "edge1 goes there alone",
+                "edge1 uses only the new ports",
                 () -> {
                     var all = associations("edge1", "charon");
 
@@ -306,11 +316,11 @@ class PathsIT {
         if (Exec.run(List.of("grep", "-rq", failover, flights), "").code() != 0) {
             var first = carrier("edge1");
             fabric.lab().cut(Cut.of("edge1", first));
-            until("edge1 has left " + first, () -> !carrier("edge1").equals(first));
+            until("edge1 has failed over from " + first, () -> !carrier("edge1").equals(first));
             fabric.lab().healAll();
         }
         until(
-                "a file tells of both ends",
+                "a flight record contains events from both ends",
                 () ->
                         Exec.run(
                                                 List.of(
@@ -351,41 +361,46 @@ class PathsIT {
         fabric.run(
                 box,
                 "nft",
-                "table ip door { chain in { type nat hook prerouting priority dstnat; iifname wan udp dport %d dnat to %s:4500; }; }"
+                ("table ip portforward { chain in { type nat hook prerouting" + " priority dstnat; iifname wan udp dport %d dnat to %s:4500; }; }")
                         .formatted(port, to));
     }
 
-    /** Has the carrier's NAT take another port, and waits for the holes by that one. */
+    /**
+     * Cuts the direct path between edge1 and edge2, and checks that edge4 relays their traffic.
+     */
     private void relaysPastADeadTunnel() {
         try (var pinger = fabric.ping("edge1", "edge2")) {
             LabUnderTest.untilAnswered(List.of(pinger), SOON);
             fabric.lab().cut(Cut.of("edge1", "edge2"));
             until(
-                    "edge4 relays past the cut",
+                    "edge4 relays between edge1 and edge2",
                     () ->
                             way("edge1", "edge2").equals("relay (edge4)")
                                     && way("edge2", "edge1").equals("relay (edge4)"));
             LabUnderTest.untilAnswered(List.of(pinger), SOON);
-            fabric.figure("no connector, and a direct tunnel dies: " + LabUnderTest.stop(pinger));
+            fabric.figure("direct tunnel fails without a connector: " + LabUnderTest.stop(pinger));
         }
         assertThat(Stream.of("edge1", "edge2").map(fabric::log))
                 .allMatch(log -> log.contains("silent, while an edge that relays answers"));
     }
 
+/**
+     * Makes the carrier-grade NAT map edge2 to another port, and waits until its peers have direct paths to that port.
+     */
     private void remapEdge2(int port) {
-        // In a zone of its own it has forgotten all.
+        // Switching to a new conntrack zone makes the NAT forget all existing mappings.
         Exec.must(
                 List.of("ip", "netns", "exec", "selv-paths-box-carrier-outer", "nft", "-f", "-"),
                 """
                 insert rule inet box postrouting oifname "wan" udp sport 4500 masquerade to :%1$d
-                add table inet anew
-                flush table inet anew
-                table inet anew { chain each { type filter hook prerouting priority raw; ct zone set %1$d; }; }
+                add table inet remap
+                flush table inet remap
+                table inet remap { chain each { type filter hook prerouting priority raw; ct zone set %1$d; }; }
                 """
                         .formatted(port));
         for (var peer : List.of("edge1", "edge5")) {
             until(
-                    peer + " is direct by port " + port,
+                    peer + " has a direct path to edge2 at port " + port,
                     () ->
                             associations(peer, "direct").contains("[" + port + "]")
                                     && fabric.path(peer, "edge2").equals("direct")
@@ -394,7 +409,9 @@ class PathsIT {
         }
     }
 
-    /** What ping(8) says of one packet from pod to pod. */
+    /**
+     * Sends one ping from pod to pod and returns the output of ping(8).
+     */
     private String ping(String from, String to) {
         var lab = fabric.lab();
         return Exec.run(
@@ -404,7 +421,9 @@ class PathsIT {
                 .out();
     }
 
-    /** All carry, and every edge has said where it is to be sought. */
+    /**
+     * Waits until all nodes are healthy and edge1 and edge3 use their preferred connectors.
+     */
     private void awaitCalm() {
         var lately = new LinkedHashSet<String>();
         BooleanSupplier calm =
@@ -422,7 +441,7 @@ class PathsIT {
                     return why.isEmpty();
                 };
         assertThat(Await.until(PATIENCE, calm))
-                .as(() -> "last first: " + lately.reversed().stream().limit(8).toList())
+                .as(() -> "recent problems, newest first: " + lately.reversed().stream().limit(8).toList())
                 .isTrue();
     }
 
@@ -430,7 +449,7 @@ class PathsIT {
         for (var pair : pairs) {
             var ends = Stream.of(pair.split("-", -1)).map(number -> "edge" + number).toList();
             until(
-                    pair + " are direct",
+                    "edges " + pair + " have a direct path",
                     () ->
                             fabric.path(ends.getFirst(), ends.getLast()).equals("direct")
                                     && fabric.path(ends.getLast(), ends.getFirst())
@@ -444,7 +463,9 @@ class PathsIT {
                 .isTrue();
     }
 
-    /** What both ends and their connectors last did about tunnels, in the order of time. */
+    /**
+     * Returns the last 40 tunnel decisions in the logs of edge1, edge3 and the connectors, in chronological order.
+     */
     private String decisions() {
         var all =
                 Stream.of("edge1", "edge3", "cloud1", "cloud2")

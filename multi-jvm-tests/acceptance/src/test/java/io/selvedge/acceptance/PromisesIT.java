@@ -34,8 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Things go wrong on a running fabric of five nodes, one after the other. Each test starts when all
- * is calm; the last takes a node away for good. Needs root.
+ * Tests the fabric's guarantees by injecting faults, one at a time, into a running fabric of five nodes. Each test starts from a stable lab. The last test removes a node permanently. Requires root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
@@ -44,7 +43,7 @@ class PromisesIT {
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final long RESIDENT_MIB_MAX = 200;
 
-    @SuppressWarnings("NullAway.Init") // by up(), before any test
+    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @TempDir private Path folder = Path.of("");
@@ -57,12 +56,12 @@ class PromisesIT {
     @AfterAll
     static void down() {
         try (var ended = fabric) {
-            assertThat(ended.clearTextPackets()).as("packets outside ESP, ever").isZero();
+            assertThat(ended.clearTextPackets()).as("cleartext packets during all tests").isZero();
         }
     }
 
     @BeforeEach
-    void calm() {
+    void resetLab() {
         fabric.calm();
     }
 
@@ -76,7 +75,7 @@ class PromisesIT {
         LabUnderTest.untilAnswered(List.of(ping), SOON);
         var fallen = LabUnderTest.stop(ping);
         fabric.figure(
-                "a direct path falls: gap %d ms (promise 2000)"
+                "direct path fails: gap of %d ms (guarantee: 2000 ms)"
                         .formatted(fallen.longestGapMillis()));
         assertThat(fallen.longestGapMillis()).isLessThan(5000);
 
@@ -84,7 +83,7 @@ class PromisesIT {
         long healed = System.nanoTime();
         fabric.lab().healAll();
         fabric.awaitCalm();
-        fabric.figure("direct again %.1f s after the heal".formatted(since(healed)));
+        fabric.figure("direct path restored %.1f s after the cut was healed".formatted(since(healed)));
         Await.pass(Duration.ofSeconds(1));
         fabric.assertNothingLost(List.of(again));
     }
@@ -98,14 +97,14 @@ class PromisesIT {
         apply(COMMUNITIES.replace(", beijing.edge4]\n---", "]\n---"));
         var silent = LabUnderTest.untilSilent(pings, SOON);
         fabric.figure(
-                "unreachable %d ms after leaving (promise 5000)".formatted(silent.toMillis()));
+                "unreachable %d ms after leaving the Community (guarantee: 5000 ms)".formatted(silent.toMillis()));
         assertThat(Await.until(SOON, () -> fabric.path("edge1", "edge4").equals("none"))).isTrue();
         assertThat(Await.until(SOON, () -> fabric.path("edge4", "edge1").equals("none"))).isTrue();
 
         apply(COMMUNITIES);
         var answered = LabUnderTest.untilAnswered(pings, SOON);
         fabric.figure(
-                "reachable %d ms after joining (promise 5000)".formatted(answered.toMillis()));
+                "reachable %d ms after joining the Community (guarantee: 5000 ms)".formatted(answered.toMillis()));
         pings.forEach(Pinger::close);
         fabric.assertNothingLost(others);
     }
@@ -116,7 +115,7 @@ class PromisesIT {
         fabric.lab().cut(Cut.of("edge4", null));
         apply(COMMUNITIES.replace(", beijing.edge4]\n---", "]\n---"));
         assertThat(Await.until(SOON, () -> fabric.path("edge1", "edge4").equals("none"))).isTrue();
-        assertThat(fabric.path("edge4", "edge1")).as("it was not told").isNotEqualTo("none");
+        assertThat(fabric.path("edge4", "edge1")).as("edge4 has not received the change").isNotEqualTo("none");
         for (var other : List.of("edge2", "edge3", "cloud1")) {
             fabric.lab().cut(Cut.of("edge4", other));
         }
@@ -125,7 +124,7 @@ class PromisesIT {
         Await.pass(Duration.ofSeconds(4));
         assertThat(Pinger.stop(pings))
                 .allSatisfy(report -> assertThat(report.lost()).isEqualTo(report.sent()));
-        assertThat(fabric.path("edge4", "edge1")).as("still not told").isNotEqualTo("none");
+        assertThat(fabric.path("edge4", "edge1")).as("edge4 has still not received the change").isNotEqualTo("none");
 
         fabric.lab().healAll();
         assertThat(Await.until(SOON, () -> fabric.path("edge4", "edge1").equals("none"))).isTrue();
@@ -140,14 +139,10 @@ class PromisesIT {
         apply(COMMUNITIES.replace("[beijing.edge3, beijing.edge4]", "beijing.edge3"));
         var words = List.of("communities.yaml:", "spec.members");
         assertThat(Await.until(SOON, () -> words.stream().allMatch(fabric.log("cloud1")::contains)))
-                .as("cloud1 says file, line, field and fix")
+                .as("cloud1 logs the file and the invalid field")
                 .isTrue();
         fabric.figure(
-                "refused: "
-                        + fabric.log("cloud1")
-                                .lines()
-                                .filter(line -> line.contains("communities.yaml:"))
-                                .toList());
+                "rejected: " + fabric.log("cloud1").lines().filter(line -> line.contains("communities.yaml:")).toList());
         Await.pass(Duration.ofSeconds(3));
         assertThat(fabric.operations()).isEqualTo(before);
         apply(COMMUNITIES);
@@ -170,7 +165,7 @@ class PromisesIT {
                     .as("%s", fabric.membersUp())
                     .isTrue();
             fabric.figure(
-                    "cluster plane of %s: all Up after %.1f s".formatted(node, since(killed)));
+                    "Akka cluster restart on %s: all members Up after %.1f s".formatted(node, since(killed)));
         }
         fabric.assertNothingLost(pings);
         assertThat(fabric.operations()).isEqualTo(before);
@@ -207,7 +202,7 @@ class PromisesIT {
             Await.pass(Duration.ofSeconds(1));
             var worst = Pinger.stop(pings).stream().mapToLong(PingReport::longestGapMillis).max();
             fabric.figure(
-                    "%s dies: longest gap %d ms, all answer after %.1f s, calm after %.1f s"
+                    ("%s killed: longest gap %d ms, all pings answered after %.1f s," + " stable after %.1f s")
                             .formatted(end, worst.orElse(-1), answered, calm));
         }
     }
@@ -239,19 +234,23 @@ class PromisesIT {
         fabric.run("edge1", "ip", "route", "del", "10.244.4.0/24", "table", "219");
         long tampered = System.nanoTime();
         Await.until(SOON, () -> machine().equals(before));
-        fabric.figure("tampering undone after %.1f s".formatted(since(tampered)));
+        fabric.figure("tampering reverted after %.1f s".formatted(since(tampered)));
         assertThat(machine()).isEqualTo(before);
         assertThat(chain).contains("clear_dropped");
-        assertThat(drifts("reconcile")).as("routes, rules").hasSizeGreaterThanOrEqualTo(2);
+        assertThat(drifts("reconcile")).as("drift is logged for routes and for filter rules").hasSizeGreaterThanOrEqualTo(2);
         assertThat(timesLaid("10.244.4.0/24")).isEqualTo(laid + 1);
         fabric.run("edge1", "nft", "delete", "table", "inet", "foreign");
     }
 
-    /** Whom the filter counts apart, or limits, since it was made. */
+    /**
+     * Matches the dynamic set elements that the filter adds for the addresses that it counts or rate-limits.
+     */
     private static final Pattern STRANGERS =
             Pattern.compile("\\. [0-9a-f.:]+ counter|(?:^\\s*|\\{ )[0-9a-f.:]+ limit rate");
 
-    /** Routes, rules and filter of edge1, without their counters. */
+    /**
+     * Returns the routes, routing rules and nftables tables of edge1, without counters.
+     */
     private static Map<String, List<String>> machine() {
         var all = new TreeMap<String, List<String>>();
         for (var command :
@@ -272,7 +271,9 @@ class PromisesIT {
         return all;
     }
 
-    /** As drift, or as a new path where that had to be proven again first. */
+    /**
+     * Returns how often edge1 has added the route to a prefix, either to correct drift or as a new path after verifying the path again.
+     */
     private static long timesLaid(String prefix) {
         return Pattern.compile("routes of paths: add \\[[^]]*path " + Pattern.quote(prefix))
                 .matcher(fabric.log("edge1"))
@@ -309,7 +310,7 @@ class PromisesIT {
     @Order(9)
     void nothingChangesWhenNothingHappens() throws IOException, InterruptedException {
         assertThat(Await.until(SOON, PromisesIT::nothingIsLeftToFold))
-                .as("what a dead daemon left at its peers is folded")
+                .as("the duplicate IKE SAs that a killed daemon left on its peers are deleted")
                 .isTrue();
         var before = fabric.operations();
         Await.pass(Duration.ofSeconds(20));
@@ -317,12 +318,12 @@ class PromisesIT {
         for (var status : fabric.statuses()) {
             assertThat(status.tunnels())
                     .filteredOn(tunnel -> !tunnel.ikeIds().isEmpty())
-                    .as("after all that")
+                    .as("one IKE SA and one CHILD_SA per tunnel after all previous faults")
                     .allSatisfy(tunnel -> assertThat(tunnel.ikeIds()).hasSize(1))
                     .allSatisfy(tunnel -> assertThat(tunnel.childIds()).hasSize(1));
             var memory = fabric.lab().process(status.node()).residentMiB();
             fabric.figure(
-                    "%s: %d MiB resident (promise 170 on edges)".formatted(status.node(), memory));
+                    "%s: %d MiB resident (guarantee: 170 MiB on edges)".formatted(status.node(), memory));
             if (!status.node().equals("cloud1")) {
                 assertThat(memory).isBetween(1L, RESIDENT_MIB_MAX);
             }
@@ -346,7 +347,7 @@ class PromisesIT {
         var pings = List.of(fabric.ping("edge3", "edge4"), fabric.ping("cloud1", "edge3"));
         var trusted = fabricDigests();
         Await.pass(Duration.ofSeconds(1));
-        // From here on edge4 can hear of it from other edges only.
+        // From now on, edge4 can learn of the removal only from other edges.
         fabric.lab().cut(Cut.of("edge4", "cloud1"));
         apply(COMMUNITIES.replace("beijing.edge3, ", ""));
         var nodes = Files.readString(LabUnderTest.examples().resolve("nodes.yaml")).split("---\n");
@@ -380,11 +381,13 @@ class PromisesIT {
                 .contains("edge2")
                 .doesNotContain("edge3");
         assertThat(Await.until(SOON, () -> fabricDigests().size() == 1)).isTrue();
-        assertThat(fabricDigests()).as("a revocation came").isNotEqualTo(trusted);
+        assertThat(fabricDigests()).as("the revocation has been replicated").isNotEqualTo(trusted);
         fabric.assertNothingLost(others);
     }
 
-    /** What those that stay hold of settings and revocations; one digest when they agree. */
+    /**
+     * Returns the remaining nodes' digests of the fabric scope, which contains settings and revocations. The set has one element when the nodes agree.
+     */
     private static Set<String> fabricDigests() {
         var digests = new TreeSet<String>();
         for (var node : List.of("cloud1", "edge1", "edge2", "edge4")) {
@@ -395,7 +398,9 @@ class PromisesIT {
         return digests;
     }
 
-    /** One flow for each pair of pods that may talk. */
+    /**
+     * Starts pings between the pairs of pods that are allowed to communicate.
+     */
     private static List<Pinger> pingsOfAll() {
         return List.of(
                 fabric.ping("edge1", "edge2"),

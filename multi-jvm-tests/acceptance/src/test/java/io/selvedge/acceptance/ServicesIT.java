@@ -31,8 +31,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What applications feel of services, on real nodes: with the cloud, and then without (S1-S4, D2,
- * D5, P4). Needs root.
+ * Tests Services and their DNS names as applications see them, on real nodes, first with the cloud reachable and then without it. Requires root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
@@ -48,7 +47,7 @@ class ServicesIT {
 
     @TempDir private Path folder = Path.of("");
 
-    @SuppressWarnings("NullAway.Init") // by up(), before any test
+    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static LabUnderTest fabric;
 
     @BeforeAll
@@ -82,7 +81,7 @@ class ServicesIT {
     @AfterAll
     static void down() {
         try (var ended = fabric) {
-            assertThat(ended.clearTextPackets()).as("packets outside ESP, ever").isZero();
+            assertThat(ended.clearTextPackets()).as("cleartext packets during all tests").isZero();
         }
     }
 
@@ -214,7 +213,7 @@ class ServicesIT {
                         !fabric.run("edge1", "nft", "list map inet selvedge-services to_tcp4")
                                 .equals(before));
         fabric.figure(
-                "a dead endpoint is left %.1f s after the proof (promise 3)"
+                ("unreachable endpoint removed %.1f s after the failed probe" + " (guarantee: 3 s)")
                         .formatted((System.nanoTime() - proven) / 1e9));
         assertThat(call("edge1-a", TILL).answerers(5)).containsExactly("cloud1-a");
         answers("edge1-a", DESK, ServiceCall.REFUSED);
@@ -224,7 +223,9 @@ class ServicesIT {
         answers("edge1-a", TILL, "edge2-a");
     }
 
-    /** OpenYurt's issues 2809 and 2810. */
+    /**
+     * Covers the problems reported in OpenYurt issues 2809 and 2810.
+     */
     @Test
     @Order(4)
     void afterAnOfflineRebootClusterIpsLeadToPodsWhereverTheyAreNow() {
@@ -240,7 +241,7 @@ class ServicesIT {
         answers("edge1-a", DESK, "edge2-a");
         names("edge1-a", DESKS, "edge2-a");
         fabric.figure(
-                "a site's ClusterIP and name are right %.1f s after its power came back"
+                "ClusterIP and DNS name are correct %.1f s after power returned to the site"
                         .formatted((System.nanoTime() - start) / 1e9));
 
         assertThat(lab.podAddress("edge2-a")).isNotEqualTo(address);
@@ -294,17 +295,21 @@ class ServicesIT {
         return new ServiceCall(fabric.lab().netns(from), address, 80);
     }
 
-    /** Soon these pods, in this order. */
+    /**
+     * Waits until the name resolves to the addresses of the given pods, in the given order.
+     */
     private static void names(String from, String name, String... pods) {
         var addresses = Stream.of(pods).map(fabric.lab()::podAddress).toList();
-        await(from + " asks for " + name)
+        await(from + " resolves " + name)
                 .atMost(SOON)
                 .untilAsserted(() ->
                         assertThat(Dig.from(fabric.lab().netns(from), name).values())
                                 .isEqualTo(addresses));
     }
 
-    /** Soon, and from then on. */
+    /**
+     * Waits until calls to the address reach the given pod, first once and then consistently.
+     */
     private static void answers(String from, String address, String pod) {
         await(from + " calls " + address)
                 .atMost(SOON)
@@ -317,7 +322,7 @@ class ServicesIT {
 
     private String selvedge(int code, String... command) throws IOException, InterruptedException {
         var words = Stream.concat(Stream.of(command), Stream.of("--lab", fabric.lab().name()));
-        var forked = ForkedSelvedge.start(folder.resolve("said"), words.toArray(String[]::new));
+        var forked = ForkedSelvedge.start(folder.resolve("output"), words.toArray(String[]::new));
         assertThat(forked.process().waitFor()).as(forked.said()).isEqualTo(code);
         return forked.said();
     }

@@ -24,7 +24,9 @@ import java.util.zip.ZipEntry;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The build rewrites our classes for a faster start: they do what they were compiled to do. */
+/**
+ * Tests that the classes in the distribution, which the build rewrites for faster startup, behave like the compiled originals.
+ */
 @Tag("packaging")
 class StagedJarsIT {
     private static final Path DIST = Path.of(System.getProperty("selvedge.dist"));
@@ -77,7 +79,9 @@ class StagedJarsIT {
         }
     }
 
-    /** Of two that are alike, and one more for each component in which they can differ. */
+    /**
+     * Returns the results of {@code toString}, {@code hashCode} and {@code equals} for two equal instances of a record, and for one more instance per differing component.
+     */
     private static List<Object> behaviour(Class<?> type) throws ReflectiveOperationException {
         var said = new ArrayList<Object>();
         try {

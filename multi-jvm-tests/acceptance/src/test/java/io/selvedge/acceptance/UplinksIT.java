@@ -29,7 +29,9 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An edge with a second uplink that is metered, and one whose network turns to IPv6. */
+/**
+ * Tests uplink selection on an edge with a second, metered uplink, and on an edge whose network changes to IPv6.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("lab")
@@ -76,7 +78,8 @@ class UplinksIT {
     @Test
     @Order(1)
     void o9_anUplinkThatLosesPacketsIsLeftAndReturnedToWithoutAGap() {
-        // What pods say passes, so that whatever is lost is lost by moving.
+        // Drop only small packets such as probes. Pod traffic passes, so any lost ping is caused by
+        // switching uplinks.
         drop("box-home", "udp length < 120 numgen random mod 100 < 25");
         try (var pinger = talking("edge1", "edge2")) {
             awaitBy("wwan0", LTE);
@@ -86,7 +89,7 @@ class UplinksIT {
             pass("box-home");
             awaitBy("eth0", WIFI);
             var report = LabUnderTest.stop(pinger);
-            fabric.figure("to another uplink and back: " + report);
+            fabric.figure("switch to another uplink and back: " + report);
             assertThat(report.lostAt())
                     .as(report.toString())
                     .hasSizeLessThanOrEqualTo(2 * PathsIT.MAX_LOST_PER_NEW_TUNNEL);
@@ -100,11 +103,11 @@ class UplinksIT {
             drop("box-home", "");
             awaitBy("wwan0", LTE);
             LabUnderTest.untilAnswered(List.of(pinger), PATIENCE);
-            fabric.figure("an uplink dies: " + LabUnderTest.stop(pinger));
+            fabric.figure("uplink fails: " + LabUnderTest.stop(pinger));
         }
 
         until(
-                "wwan0 is spent",
+                "the data budget of wwan0 is used up",
                 () -> {
                     sh(
                             "edge1-a",
@@ -112,11 +115,11 @@ class UplinksIT {
                                     .formatted(fabric.lab().podAddress("edge2-a")));
                     return uplink("wwan0", "state").equals("spent");
                 });
-        until("no tunnel is left", () -> !associations("edge1").contains("ESTABLISHED"));
+        until("no tunnel is established", () -> !associations("edge1").contains("ESTABLISHED"));
         assertThat(Long.parseLong(uplink("wwan0", "usedBytes"))).isGreaterThanOrEqualTo(BUDGET);
         sh("edge1", "ip link set eth0 down");
         until(
-                "it says why",
+                "edge1 reports the used-up budget as a fault",
                 () ->
                         fabric.status("edge1")
                                 .faults()
@@ -142,7 +145,7 @@ class UplinksIT {
                         .replaceAll("(10.99.(\\d).2)", "$1, \"2001:db8:$2::2\"");
         fabric.lab().applyManifests(Files.writeString(folder.resolve("fabric.yaml"), both));
         until(
-                "edge2 knows of both",
+                "edge2 knows the IPv6 address of the connector",
                 () -> swanctl("edge2", "--list-conns").contains("2001:db8:1:"));
 
         drop("box-office", "meta nfproto ipv4");
@@ -225,10 +228,12 @@ class UplinksIT {
                         .formatted(number));
     }
 
-    /** Until both tunnels of edge1 come from an address, and from no other. */
+    /**
+     * Waits until both tunnels of edge1 use the given uplink and its address, and no other tunnel exists.
+     */
     private void awaitBy(String device, String address) {
         until(
-                "edge1 goes by " + device,
+                "edge1 uses the uplink " + device,
                 () ->
                         uplink(device, "state").equals("carries")
                                 && associations("edge1")
@@ -241,10 +246,12 @@ class UplinksIT {
                                 && fabric.status("edge1").isOnItsBestConnector());
     }
 
-    /** Until edge2 has cloud1 at one place alone, and the largest packets pass. */
+    /**
+     * Waits until edge2 has exactly one IKE SA with cloud1, at the given endpoint, and checks that full-size packets pass.
+     */
     private void awaitAt(String place) {
         until(
-                "edge2 has cloud1 at " + place,
+                "edge2 is connected to cloud1 at " + place,
                 () ->
                         associations("edge2")
                                         .lines()
@@ -286,7 +293,7 @@ class UplinksIT {
     private void restart(String node) {
         fabric.lab().process(node).kill();
         fabric.lab().process(node).start();
-        until(node + " answers", () -> fabric.lab().status(node) != null);
+        until(node + " responds", () -> fabric.lab().status(node) != null);
     }
 
     private void drop(String box, String packets) {

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The promises of a fabric, checked from outside on real forked nodes: {@link
- * io.selvedge.acceptance.DemoIT} plays the demo, {@link io.selvedge.acceptance.PromisesIT} breaks
- * things, {@link io.selvedge.acceptance.LanIT} leaves a plant alone. Needs root.
+ * Black-box tests of the fabric's guarantees, run against real nodes in separate processes. {@link io.selvedge.acceptance.DemoIT} runs the demo, {@link io.selvedge.acceptance.PromisesIT} injects faults, and {@link io.selvedge.acceptance.LanIT} isolates a site from the cloud. Requires root.
  */
 @NullMarked
 package io.selvedge.acceptance;

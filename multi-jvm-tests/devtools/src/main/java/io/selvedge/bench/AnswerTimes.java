@@ -16,39 +16,43 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Whole processes that ask the nodes of a lab, in turns with a JVM that begins and ends with the
- * same options; from the launcher on. They find their node by its settings, as on any host.
- *
- * @param manifests of the lab, the same for every build
+ * Measures the latency of diagnostic CLI commands against a lab, including the launcher. The time of an empty JVM run with the same options is measured in each round and subtracted. The commands locate their node through its configuration file, as on a real host.
+ * @param manifests the lab's manifests, which are the same for every build
  */
 record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
     private static final int TIMES = 15;
 
-    /** Five JVMs that have just started keep two processors busy. */
+    /**
+     * The wait before measuring, because five newly started JVMs fully load two CPUs.
+     */
     private static final Duration SETTLING = Duration.ofSeconds(30);
 
-    /** A question, and how it has to end. */
+    /**
+     * A CLI command to measure, the situation in which it runs, and its expected exit code.
+     */
     private record Typed(String id, String when, String line, ExitCode code) {}
 
     private static final List<Typed> QUESTIONS =
             List.of(
-                    new Typed("status", "all is well", "status", ExitCode.DONE),
-                    new Typed("explain", "all is well", "explain edge1 edge2", ExitCode.DONE),
-                    new Typed("why-not", "all is well", "why-not edge1 edge2", ExitCode.DONE),
-                    new Typed("apart", "no Community", "why-not edge1 edge3", ExitCode.FAILED),
+                    new Typed("status", "healthy fabric", "status", ExitCode.DONE),
+                    new Typed("explain", "healthy fabric", "explain edge1 edge2", ExitCode.DONE),
+                    new Typed("why-not", "healthy fabric", "why-not edge1 edge2", ExitCode.DONE),
+                    new Typed("apart", "no shared Community", "why-not edge1 edge3", ExitCode.FAILED),
                     new Typed(
                             "lostEcho",
-                            "no such pod",
+                            "nonexistent pod",
                             "explain edge1 10.244.2.99 --no-wait",
                             ExitCode.UNREACHABLE));
 
-    /** They end where otherwise their first answer does. */
+    /**
+     * The commands that are measured while edge2 is unresponsive. They use {@code --no-wait} to exit after their first answer.
+     */
     private static final List<Typed> OF_THE_SILENT =
             List.of(
-                    new Typed("silentStatus", "edge2 is silent", "status --no-wait", ExitCode.DONE),
+                    new Typed("silentStatus", "edge2 unresponsive", "status --no-wait", ExitCode.DONE),
                     new Typed(
                             "silentWhyNot",
-                            "edge2 is silent",
+                            "edge2 unresponsive",
                             "why-not edge1 edge2 --no-wait",
                             ExitCode.UNREACHABLE));
 
@@ -65,9 +69,9 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
     public List<Measurement> measure(Checkout build) {
         try {
             build.lab("up", "-f", manifests.toString());
-            Await.require(Duration.ofMinutes(2), "the edges cannot be asked", () -> answers(build));
+            Await.require(Duration.ofMinutes(2), "the diagnostic commands did not return the expected results within two" + " minutes of starting the lab", () -> answers(build));
             Await.pass(SETTLING);
-            progress.print("the lab has converged, and is asked");
+            progress.print("the lab has converged; measuring commands");
             var figures = new ArrayList<>(medians(build, QUESTIONS));
             var edge =
                     Long.toString(
@@ -76,7 +80,7 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
                                     .process("edge2")
                                     .pid()
                                     .orElseThrow());
-            progress.print("the JVM of edge2 stands still");
+            progress.print("suspending the JVM of edge2");
             Exec.must(List.of("kill", "-STOP", edge), "");
             try {
                 medians(build, OF_THE_SILENT).stream().skip(1).forEach(figures::add);
@@ -96,7 +100,9 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
                 .medians();
     }
 
-    /** Edges begin their cluster plane after their tunnels. */
+    /**
+     * Returns whether all measured commands give their expected results yet. Edges join the Akka cluster only after their tunnels are established.
+     */
     private static boolean answers(Checkout build) {
         try {
             var _ = ask(build, QUESTIONS);
@@ -109,10 +115,10 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
     private static List<Measurement> ask(Checkout build, List<Typed> questions) {
         var figures = new ArrayList<Measurement>();
         double jvm = seconds(() -> Exec.run(JVM, ""));
-        figures.add(new Measurement("jvm", "a JVM that begins and ends", Unit.SECONDS, jvm));
+        figures.add(new Measurement("jvm", "JVM start and exit", Unit.SECONDS, jvm));
         for (var question : questions) {
             double whole = seconds(() -> ask(build, question));
-            var beyond = "  beyond that, %s: %s".formatted(question.when(), question.line());
+            var beyond = "  additional time, %s: %s".formatted(question.when(), question.line());
             figures.add(new Measurement(question.id(), beyond, Unit.SECONDS, whole - jvm));
         }
         return figures;
@@ -125,7 +131,7 @@ record AnswerTimes(Path manifests, Progress progress) implements Benchmark {
         var result = Exec.run(words, "");
         if (result.code() != question.code().code()) {
             throw new LabException(
-                    "'%s' ended with %d: %s"
+                    "command '%s' exited with unexpected code %d: %s"
                             .formatted(
                                     question.line(), result.code(), result.out() + result.err()));
         }

@@ -5,10 +5,12 @@ package io.selvedge.bench;
 import io.selvedge.lab.Progress;
 import picocli.CommandLine.Command;
 
-/** {@code selvedge bench answers}: how long people wait for what a fabric says. Needs root. */
+/**
+ * Implements {@code selvedge bench answers}, which measures the latency of diagnostic commands such as {@code status} and {@code explain}. Requires root.
+ */
 @Command(
         name = "answers",
-        description = "Time that questions about the demo take, beyond the start of a JVM.",
+        description = "Measure the latency of diagnostic commands in the demo lab, excluding JVM startup.",
         footer = "  selvedge bench answers --rounds 1")
 final class AnswersCommand extends BenchmarkCommand {
     @Override

@@ -5,7 +5,9 @@ package io.selvedge.bench;
 import io.selvedge.cli.support.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code selvedge bench}: measures what this build costs. */
+/**
+ * Implements {@code selvedge bench}, the parent command of all benchmarks.
+ */
 @Command(
         name = "bench",
         subcommands = {
@@ -24,6 +26,6 @@ import picocli.CommandLine.Command;
             DnsCommand.class,
             JmhCommand.class
         },
-        description = "Measure this build, alone or beside a former one.",
+        description = "Run benchmarks on this build, and optionally compare it with an earlier commit.",
         footer = "  selvedge bench footprint --against HEAD~1")
 public final class BenchCommand extends CommandGroup {}

@@ -4,8 +4,12 @@ package io.selvedge.bench;
 
 import java.util.List;
 
-/** Measures a build once. Every measurement tells the same quantities, in the same order. */
+/**
+ * A benchmark that measures one build of Selvedge. Every run must return the same quantities in the same order.
+ */
 public interface Benchmark {
-    /** Works the build by its launcher, for the layout of its classes is not known. */
+    /**
+     * Runs the benchmark once. Implementations invoke the build through its launcher script, because its class layout is unknown.
+     */
     List<Measurement> measure(Checkout build);
 }

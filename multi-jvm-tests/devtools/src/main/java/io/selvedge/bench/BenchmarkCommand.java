@@ -14,7 +14,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** What every command has that measures this build, alone or beside a former one. */
+/**
+ * The base class for benchmark commands that measure this build and can compare it with an earlier commit.
+ */
 abstract class BenchmarkCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -22,25 +24,28 @@ abstract class BenchmarkCommand implements Callable<Integer> {
             names = "--against",
             paramLabel = "COMMIT",
             description =
-                    "Also build this commit, measure it in turns with this build, and tell ratios.")
+                    "Also build this commit, measure both builds alternately, and" + " show the ratios.")
     private @Nullable String against;
 
     @Option(
             names = "--rounds",
             paramLabel = "N",
             description =
-                    "Measurements of each build; medians are told (default: ${DEFAULT-VALUE}).")
+                    "Number of measurements per build; the median is shown" + " (default: ${DEFAULT-VALUE}).")
     private int rounds = 3;
 
     @Mixin private OutputOption output = new OutputOption();
 
-    /** Made anew for each run, with how to tell what it is at. */
+    /**
+     * Creates the benchmark for one invocation of the command.
+     * @param progress receives the benchmark's progress messages
+     */
     abstract Benchmark benchmark(Checkout current, Progress progress);
 
     @Override
     public Integer call() {
         if (rounds < 1) {
-            throw new ParameterException(spec.commandLine(), "--rounds must be 1 or more");
+            throw new ParameterException(spec.commandLine(), "--rounds must be at least 1");
         }
         var progress = new Progress(System.err);
         try (var _ = new Interruptible();

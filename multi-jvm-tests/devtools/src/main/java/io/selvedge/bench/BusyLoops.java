@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Processes that take what processor time they get, until this is closed. */
+/**
+ * Generates background CPU load by running busy-loop processes until it is closed.
+ */
 final class BusyLoops implements AutoCloseable {
     private final List<Process> loops = new ArrayList<>();
 
@@ -18,7 +20,7 @@ final class BusyLoops implements AutoCloseable {
             }
         } catch (IOException failed) {
             close();
-            throw new LabException("cannot keep the machine busy: " + failed, failed);
+            throw new LabException("failed to start a process for background CPU load: " + failed, failed);
         }
     }
 

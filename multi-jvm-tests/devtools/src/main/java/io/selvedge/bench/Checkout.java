@@ -13,8 +13,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A source tree of Selvedge, run by its own launcher, which builds it when it has to: the one of
- * this build, or a former commit's in a git worktree that {@link #close} removes.
+ * A Selvedge source tree that is run through its own launcher script, which builds the tree when necessary. It is either the tree of the running build, or an earlier commit in a temporary Git worktree that {@link #close} removes.
  */
 public final class Checkout implements AutoCloseable {
     private static final int LAST_WORDS = 20;
@@ -32,18 +31,25 @@ public final class Checkout implements AutoCloseable {
         this.temporary = temporary;
     }
 
-    /** The source tree that a folder is in. */
+    /**
+     * Returns the Git checkout that contains the given directory.
+     */
     public static Checkout around(Path inside) {
         var top = Path.of(git(inside, "rev-parse", "--show-toplevel"));
         return new Checkout(git(top, "describe", "--always", "--dirty"), top, false);
     }
 
-    /** The source tree of the build that runs. */
+    /**
+     * Returns the Git checkout of the running build.
+     */
     static Checkout current() {
         return around(Path.of(System.getProperty("selvedge.dist", "")).toAbsolutePath());
     }
 
-    /** The same tree at a commit, by any name that git knows it by: a hash, {@code HEAD~3}. */
+    /**
+     * Checks out a commit of the same repository into a temporary worktree. The caller must close the result.
+     * @param commit any Git revision, such as a hash or {@code HEAD~3}
+     */
     public Checkout at(String commit) {
         var hash = git(folder, "rev-parse", "--verify", "--short", commit + "^{commit}");
         try {
@@ -60,11 +66,13 @@ public final class Checkout implements AutoCloseable {
                 }
             }
         } catch (IOException full) {
-            throw new LabException("no folder for the worktree of " + hash + ": " + full, full);
+            throw new LabException("failed to create a temporary directory for the worktree of " + hash + ": " + full, full);
         }
     }
 
-    /** The commit, with {@code -dirty} where files differ from it. */
+    /**
+     * Returns the name of the checked-out commit, with the suffix {@code -dirty} if files have been modified.
+     */
     public String name() {
         return name;
     }
@@ -77,7 +85,10 @@ public final class Checkout implements AutoCloseable {
         return folder.resolve(path);
     }
 
-    /** What a command prints. One that fails throws, with its last lines. */
+    /**
+     * Runs a {@code selvedge} command with this checkout's launcher and returns its standard output.
+     * @throws LabException if the command fails; the message includes its last lines of output
+     */
     public String selvedge(String... arguments) {
         var command = new ArrayList<>(List.of(file("selvedge").toString()));
         command.addAll(List.of(arguments));
@@ -88,7 +99,7 @@ public final class Checkout implements AutoCloseable {
         var said = (result.out() + result.err()).lines().toList();
         var last = said.subList(Math.max(0, said.size() - LAST_WORDS), said.size());
         throw new LabException(
-                "'selvedge %s' of %s ended with %d:%n%s"
+                "'selvedge %s' of build %s exited with code %d:%n%s"
                         .formatted(
                                 String.join(" ", arguments),
                                 name,
@@ -107,14 +118,19 @@ public final class Checkout implements AutoCloseable {
         Interruptible.tidy(() -> lab("down"));
     }
 
-    /** Builds the tree and its class archives, so that no measurement includes that work. */
+    /**
+     * Builds the source tree and its class data sharing (CDS) archives, so that no measurement includes that work.
+     */
     void build() {
         selvedge("version");
-        // An older launcher has recorded all archives by now, and rejects this command.
+        // An older launcher has already created all archives at this point, and rejects this
+        // command.
         Exec.run(List.of(file("selvedge").toString(), "build"), "");
     }
 
-    /** Removes the worktree and its build, also when an interrupt is pending. */
+    /**
+     * Removes the temporary worktree and its build output, even if the thread has been interrupted. Does nothing for a checkout that is not temporary.
+     */
     @Override
     public void close() {
         if (temporary) {
@@ -128,7 +144,7 @@ public final class Checkout implements AutoCloseable {
         command.addAll(List.of(arguments));
         var result = Exec.run(command, "");
         if (result.code() != 0) {
-            throw new LabException("git in %s: %s".formatted(folder, result.err().strip()));
+            throw new LabException("git failed in %s: %s".formatted(folder, result.err().strip()));
         }
         return result.out().strip();
     }

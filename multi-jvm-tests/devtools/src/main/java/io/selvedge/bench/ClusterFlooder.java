@@ -28,12 +28,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import javax.net.ssl.SSLSocket;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** A {@link Flooder} on the cluster plane, in the place of its node's JVM. */
+/**
+ * Creates the {@link Flooder} senders that flood a connector's Akka cluster port. They run in place of the hostile node's own JVM.
+ */
 record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector) {
-    /** One that every node may ask. */
+    /**
+     * A remote query that every node is allowed to send.
+     */
     private static final String QUESTION = "flight";
 
-    /** A flood that goes unanswered for so long measures nothing, and ends. */
+    /**
+     * The time after which an unanswered flood is aborted, because it no longer measures anything.
+     */
     private static final int PATIENCE_MILLIS = 8_000;
 
     Flooder.Sender of(Flooder.Kind kind) throws IOException {
@@ -70,7 +76,7 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
                                 .handle((_, silent) -> silent == null)
                                 .toCompletableFuture()
                                 .join())) {
-            throw new IOException(connector.name() + " does not answer a " + kind);
+            throw new IOException(connector.name() + " did not respond to a message of kind " + kind);
         }
         var heard = new AtomicLong(System.nanoTime());
         var ear =
@@ -83,13 +89,15 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
                                 })));
         return _ -> {
             if ((System.nanoTime() - heard.get()) / 1_000_000 > PATIENCE_MILLIS) {
-                throw new IOException(connector.name() + " answers no more");
+                throw new IOException(connector.name() + " stopped responding during the flood");
             }
             to.tell(message, ear);
         };
     }
 
-    /** As Akka's own. */
+    /**
+     * Builds the same {@code InitJoin} message that Akka sends when a node joins a cluster.
+     */
     private static Object join(ActorSystem system) {
         var cluster = Cluster.get(system);
         var all = system.settings().config();
@@ -104,7 +112,9 @@ record ClusterFlooder(NodeSettings settings, NodeGrant self, NodeGrant connector
         return new InternalClusterAction.InitJoin(compared);
     }
 
-    /** One after the other, and so fewer than the rate. */
+    /**
+     * Returns a sender that performs full TLS handshakes. They run sequentially, so the actual rate is lower than the requested rate.
+     */
     private Flooder.Sender handshakes(TlsStores stores) throws IOException {
         var sockets = TlsContexts.of(stores).getSocketFactory();
         var to =

@@ -9,7 +9,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 
-/** Whole processes, from the launcher on; the status is that of a fabric with one node. */
+/**
+ * Measures the total run time of trivial CLI commands, including the launcher. The {@code status} command queries a stub that reports a fabric with one node.
+ */
 record CommandStart() implements Benchmark {
     private static final String ANSWER =
             """
@@ -30,7 +32,7 @@ record CommandStart() implements Benchmark {
                 Files.delete(folder);
             }
         } catch (IOException failed) {
-            throw new LabException("no socket to answer from: " + failed, failed);
+            throw new LabException("failed to create the stub status socket: " + failed, failed);
         }
     }
 

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The manifests of a fabric whose edges all stand on one LAN, in one Community, with a pod each.
+ * Writes the manifests for a benchmark fabric in which all edges share one LAN and one Community, and each edge has one pod.
  */
 final class CommunityOnALan {
     private CommunityOnALan() {}
@@ -53,7 +53,9 @@ final class CommunityOnALan {
                                 each(edges, "\n", "    - { name: edge%1$d-a, node: edge%1$d }")));
     }
 
-    /** The text once for each edge: with its number, and that above ten. */
+    /**
+     * Formats a template once per edge and joins the results. The template's arguments are the edge number and the edge number plus ten.
+     */
     private static String each(int edges, String between, String text) {
         return IntStream.rangeClosed(1, edges)
                 .mapToObj(i -> text.formatted(i, 10 + i))

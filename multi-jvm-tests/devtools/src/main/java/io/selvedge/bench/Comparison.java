@@ -12,13 +12,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this build costs, beside what a former one did.
- *
- * @param former null when this build was measured alone
+ * The benchmark results of this build, optionally compared with those of an earlier build.
+ * @param baseline the results of the earlier build, or null if only this build was measured
  */
 record Comparison(Series current, @Nullable Series former) {
 
-    /** Measures the builds in turns, so that whatever else the machine does meets both. */
+    /**
+     * Measures the two builds alternately, so that background load on the host affects both equally.
+     */
     static Comparison measure(
             Benchmark benchmark,
             Checkout current,
@@ -68,7 +69,9 @@ record Comparison(Series current, @Nullable Series former) {
         return table.toString();
     }
 
-    /** As {@code docs/commands.md} describes it. */
+    /**
+     * Returns the results as the JSON document that {@code docs/commands.md} describes.
+     */
     Map<String, Object> document() {
         var document = new LinkedHashMap<String, Object>();
         if (former != null) {

@@ -14,12 +14,15 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** A benchmark with rivals in it, and how its outcome is printed. */
+/**
+ * Runs a benchmark that compares Selvedge with other software, and prints the measurements and their ratios.
+ */
 final class ComparisonBenchmark {
     private ComparisonBenchmark() {}
 
     /**
-     * @param wanted each a name, and the figures that are divided
+     * Runs the benchmark on the current build, prints the results and returns the exit code.
+     * @param wanted the ratios to report, each given as its name, the numerator's measurement name and the denominator's measurement name
      */
     static int run(
             Benchmark benchmark, List<List<String>> wanted, OutputOption output, PrintWriter out) {

@@ -17,8 +17,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A thousand connections a second from a pod to a ClusterIP, whose endpoints are now its neighbour,
- * now a pod of the cloud, now both.
+ * Opens 1,000 connections per second from a pod to a ClusterIP while the service's endpoints change. The endpoints rotate between a pod on the same node, a pod in the cloud, and both.
  */
 record ConnectionLoad(Lab lab, EdgeUnderTest edge) {
     private static final String CLUSTER_IP = "10.96.0.99";
@@ -57,14 +56,14 @@ record ConnectionLoad(Lab lab, EdgeUnderTest edge) {
             return List.of(
                     new Measurement(
                             "connections",
-                            "connections while endpoints change",
+                            "connection rate while endpoints change",
                             Unit.RATE,
                             RATE * SECONDS * 1e9 / (System.nanoTime() - start)),
                     new Measurement(
-                            "connectionChanges", "  changes meanwhile", Unit.PIECES, changes),
+                            "connectionChanges", "  endpoint changes", Unit.PIECES, changes),
                     new Measurement(
                             "connectionsFailed",
-                            "  failed, or needed a second SYN",
+                            "  connections that failed or needed a second SYN",
                             Unit.PIECES,
                             failed.get()));
         }
@@ -83,7 +82,7 @@ record ConnectionLoad(Lab lab, EdgeUnderTest edge) {
                         try (var client = server.accept()) {
                             client.getOutputStream().write(1);
                         } catch (IOException ended) {
-                            /* Its client counts it. */
+                            /* The client counts the failure. */
                         }
                     }
                 });

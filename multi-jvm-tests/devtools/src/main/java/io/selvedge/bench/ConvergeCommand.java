@@ -6,23 +6,25 @@ import io.selvedge.lab.Progress;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code selvedge bench converge}: how soon all pods of a large Community reach each other. */
+/**
+ * Implements {@code selvedge bench converge}, which measures how soon all pods of a large Community can reach each other.
+ */
 @Command(
         name = "converge",
         description =
-                "Time from power-on until the pods of all edges of one Community have answered.",
+                "Measure the time from node startup until the pods of all edges in" + " a Community reach each other.",
         footer = "  selvedge bench converge --edges 20 --against HEAD~1")
 final class ConvergeCommand extends BenchmarkCommand {
     @Option(
             names = "--edges",
             paramLabel = "N",
-            description = "Edges on one LAN, all in one Community (default: ${DEFAULT-VALUE}).")
+            description = "Number of edges, all on one LAN and in one Community (default:" + " ${DEFAULT-VALUE}).")
     private int edges = 20;
 
     @Option(
             names = "--busy",
             paramLabel = "N",
-            description = "Processes that do nothing but work, beside it (default: none).")
+            description = "Number of busy-loop processes to run as background CPU load (default: none).")
     private int busy;
 
     @Override

@@ -19,11 +19,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * How long all pairs of pods of one Community take to have answered each other, from the moment at
- * which the first node's process is there. Asked from outside, by the same pings for every build;
- * whatever the build says of itself does not count.
- *
- * @param busy processes that take what processor time they get, meanwhile
+ * Measures the time from the start of the first edge process until all pairs of pods in a Community have answered each other's pings. The same external pings are used for every build, and the status that the build reports is ignored.
+ * @param busy the number of busy-loop processes that generate background CPU load
  */
 record Convergence(int edges, int busy, Progress progress) implements Benchmark {
     private static final Duration PATIENCE = Duration.ofMinutes(15);
@@ -40,7 +37,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
                 Lab.delete(manifests);
             }
         } catch (IOException full) {
-            throw new LabException("cannot write the manifests: " + full, full);
+            throw new LabException("failed to write the lab manifests: " + full, full);
         }
     }
 
@@ -60,11 +57,12 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
                             try {
                                 build.lab("up", "-f", manifests.toString());
                             } catch (LabException impatient) {
-                                // The lab stands all the same; what counts is whether pods answer.
+                                // The lab continues to run after 'lab up' times out, and only the
+                                // pings matter here.
                             }
                         });
         if (!Await.until(PATIENCE, () -> !run("ip", "netns", "pids", netns("edge1")).isBlank())) {
-            throw new LabException("no node of " + build.name() + " started");
+            throw new LabException("no node of build " + build.name() + " started before the timeout");
         }
         long start = System.nanoTime();
         var pods = new TreeMap<String, String>();
@@ -74,7 +72,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         while (answered.size() < pairs) {
             if (System.nanoTime() - start > PATIENCE.toNanos()) {
                 var said =
-                        "%s: %d of %d pairs of pods have answered after %d minutes"
+                        "build %s: only %d of %d pod pairs were reachable after %d minutes"
                                 .formatted(
                                         build.name(), answered.size(), pairs, PATIENCE.toMinutes());
                 if (!build.isFormer()) {
@@ -89,7 +87,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
             if (answered.size() * 4 / pairs > told) {
                 told = answered.size() * 4 / pairs;
                 progress.print(
-                        "%d of %d pairs answer after %.0f s"
+                        "%d of %d pod pairs reachable after %.0f s"
                                 .formatted(answered.size(), pairs, since(start)));
             }
         }
@@ -97,7 +95,7 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         up.interrupt();
         return new Measurement(
                 "quiet",
-                "all pods answer",
+                "time until all pods reach each other",
                 answered.size() < pairs ? Unit.SECONDS_AT_LEAST : Unit.SECONDS,
                 seconds);
     }
@@ -115,7 +113,9 @@ record Convergence(int edges, int busy, Progress progress) implements Benchmark 
         }
     }
 
-    /** Those that have not answered this pod yet. */
+    /**
+     * Pings, from one pod, all other pods that have not answered it yet, and adds the successful pairs to {@code answered}.
+     */
     private static void ask(String pod, TreeMap<String, String> pods, Set<String> answered) {
         var command =
                 new ArrayList<>(

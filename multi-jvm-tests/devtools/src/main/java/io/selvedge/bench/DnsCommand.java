@@ -12,13 +12,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code selvedge bench dns}: what an answer costs an edge, and what it costs other servers (Q5,
- * O6). Needs root, and two processors.
+ * Implements {@code selvedge bench dns}, which compares the CPU cost of DNS queries on an edge with that of other DNS servers. Requires root and two CPUs.
  */
 @Command(
         name = "dns",
         description =
-                "Queries for a second of processor time, beside CoreDNS, Knot and unbound; takes ten minutes.",
+                "Compare DNS queries per CPU second with CoreDNS, Knot and Unbound." + " Takes about ten minutes.",
         footer = "  selvedge bench dns -o json")
 final class DnsCommand implements Callable<Integer> {
     private static final List<List<String>> RATIOS =

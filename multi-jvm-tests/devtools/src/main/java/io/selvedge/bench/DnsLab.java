@@ -34,8 +34,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * The real node of an edge with 10,000 services, and its rivals at the same address with the same
- * names; they take turns.
+ * Benchmarks the DNS server of a real edge node with 10,000 services against CoreDNS, Knot and Unbound. All servers listen on the same address, serve the same names, and are measured in turn.
  */
 record DnsLab(Progress progress) implements Benchmark {
     private static final String EDGE = "edge1";
@@ -57,7 +56,7 @@ record DnsLab(Progress progress) implements Benchmark {
                 return measure(lab, edge, programs);
             }
         } catch (IOException | KubernetesPrograms.Unavailable failed) {
-            throw new LabException("cannot measure names: " + failed.getMessage(), failed);
+            throw new LabException("the DNS benchmark failed: " + failed.getMessage(), failed);
         } finally {
             build.removeLab();
         }
@@ -79,8 +78,8 @@ record DnsLab(Progress progress) implements Benchmark {
         edge.stop().learn(CROWD).start();
         double without = edge.settledRss();
         Files.delete(options);
-        edge.stop().start(); // The rivals listen at its address.
-        progress.print("the API server gets the same, for CoreDNS");
+        edge.stop().start(); // The other DNS servers listen on the edge's DNS address.
+        progress.print("creating the same services in the API server for CoreDNS");
         CROWD.create(lab, 0);
         try (var coreDns = CoreDns.start(lab, EDGE, programs, "127.0.0.1:9")) {
             lab.loseIntent();
@@ -103,20 +102,20 @@ record DnsLab(Progress progress) implements Benchmark {
             found.accept(
                     new Measurement(
                             "corednsRss",
-                            "memory of CoreDNS",
+                            "CoreDNS memory",
                             Unit.BYTES,
                             (double) servers.get(1).process().bytes("VmRSS")));
         }
         found.accept(
                 new Measurement(
                         "busyRss",
-                        "memory of the edge just then",
+                        "edge memory right after the load",
                         Unit.BYTES,
                         (double) edge.processes().jvm().bytes("VmRSS")));
         double with = edge.settledRss();
-        found.accept(new Measurement("rss", "  a minute later", Unit.BYTES, with));
+        found.accept(new Measurement("rss", "  one minute later", Unit.BYTES, with));
         found.accept(
-                new Measurement("moreRss", "  more than without DNS", Unit.BYTES, with - without));
+                new Measurement("moreRss", "  increase over an edge without DNS", Unit.BYTES, with - without));
         return figures;
     }
 
@@ -138,11 +137,11 @@ record DnsLab(Progress progress) implements Benchmark {
             lab.process(EDGE).start();
             if (!Await.until(
                     PATIENCE, () -> SyntheticServices.clusterIp(last).equals(ask(socket, query)))) {
-                throw new LabException(EDGE + " does not answer for " + name(last));
+                throw new LabException(EDGE + " did not resolve " + name(last) + " before the timeout");
             }
             return crowd.seconds(
                     "start",
-                    "%d services: from the start of the process to the first answer"
+                    "%d services: time from process start to the first DNS answer"
                             .formatted(crowd.size()),
                     (System.nanoTime() - start) / 1e9);
         }
@@ -159,7 +158,7 @@ record DnsLab(Progress progress) implements Benchmark {
         var answers =
                 Objects.requireNonNull(DnsResponse.parse(packet.getData())).sections().answers();
         if (answers.isEmpty()) {
-            throw new LabException(EDGE + " denies a name that it has on its disk");
+            throw new LabException(EDGE + " returned no address for a service that is stored on its disk");
         }
         return answers.getFirst().value();
     }
@@ -171,7 +170,7 @@ record DnsLab(Progress progress) implements Benchmark {
                 (server, rate) ->
                         new Measurement(
                                 server + "_" + mode,
-                                "%s by %s, queries for a second of processor time"
+                                "%s over %s, queries per CPU second"
                                         .formatted(server, mode.toUpperCase(Locale.ROOT)),
                                 Unit.PIECES,
                                 rate));
@@ -184,12 +183,14 @@ record DnsLab(Progress progress) implements Benchmark {
                 (server, p99) ->
                         new Measurement(
                                 server + "_p99",
-                                "%s, p99 at %d queries a second".formatted(server, RATE),
+                                "%s, p99 latency at %d queries per second".formatted(server, RATE),
                                 Unit.SECONDS,
                                 p99));
     }
 
-    /** The median of each; the first round warms caches and compilers. */
+    /**
+     * Measures the DNS servers in turn for several rounds and returns each server's median. The first round only warms up caches and JIT compilers.
+     */
     private static List<Measurement> inTurns(
             List<DnsPerf> servers,
             ToDoubleFunction<DnsPerf> turn,
@@ -215,7 +216,7 @@ record DnsLab(Progress progress) implements Benchmark {
         var netns = lab.netns(EDGE);
         Await.require(
                 PATIENCE,
-                server + " does not answer",
+                "DNS server " + server + " did not answer before the timeout",
                 () ->
                         !Dig.from(netns, "@169.254.25.10", "-p", "" + port, name(0))
                                 .answers()
@@ -274,7 +275,9 @@ server:
                                         i -> "local-data: \"%s\"".formatted(record(i)))));
     }
 
-    /** It ends with the lab, as all does that runs in its networks. */
+    /**
+     * Starts a DNS server in the edge's network namespace. Like every process in the lab's namespaces, it is stopped when the lab is removed.
+     */
     private static Process run(Lab lab, String program, String settings) throws IOException {
         var file = Files.writeString(lab.files().resolve(program + ".conf"), settings);
         var log = lab.files().resolve(program + ".log");

@@ -13,9 +13,8 @@ import java.util.regex.Pattern;
 import java.util.stream.DoubleStream;
 
 /**
- * dnsperf(1) on the second processor, and a server that it asks, on the first.
- *
- * @param names the file of its questions
+ * Runs dnsperf(1) against a DNS server, with the server pinned to the first CPU and dnsperf to the second.
+ * @param names the file that lists the DNS queries
  */
 record DnsPerf(Netns netns, Path names, String server, InetSocketAddress at, ProcessFiles process) {
     private static final Pattern ANSWERED =
@@ -26,7 +25,9 @@ record DnsPerf(Netns netns, Path names, String server, InetSocketAddress at, Pro
         Exec.must(List.of("taskset", "-a", "-p", "-c", "0", String.valueOf(process.id())), "");
     }
 
-    /** Answers for each second of the server's processor time, with 100 queries under way. */
+    /**
+     * Returns the number of answers per second of the server's CPU time, with 100 queries in flight.
+     */
     double perCpuSecond(String mode, int seconds) {
         var before = process.time();
         var said = run("-m", mode, "-l", "" + seconds, "-q", "100");
@@ -34,8 +35,7 @@ record DnsPerf(Netns netns, Path names, String server, InetSocketAddress at, Pro
     }
 
     /**
-     * The seconds within which 99 of 100 queries are answered, at so many a second; a lost one took
-     * five.
+     * Returns the 99th percentile of DNS latency in seconds, at the given number of queries per second. A lost query counts as five seconds.
      */
     double p99(int rate, int seconds) {
         var said = run("-v", "-l", "" + seconds, "-Q", "" + rate, "-q", "2000");
@@ -55,7 +55,7 @@ record DnsPerf(Netns netns, Path names, String server, InetSocketAddress at, Pro
                         .sorted()
                         .toArray();
         if (times.length < 0.95 * rate * seconds) {
-            throw new LabException("dnsperf did not ask as fast as it should");
+            throw new LabException("dnsperf sent fewer than 95% of the queries required for the requested rate");
         }
         return times[times.length * 99 / 100];
     }
@@ -64,7 +64,7 @@ record DnsPerf(Netns netns, Path names, String server, InetSocketAddress at, Pro
         var found = ANSWERED.matcher(said);
         if (!found.find()) {
             throw new LabException(
-                    "%s does not know all names:\n%s"
+                    "%s did not answer all queries with NOERROR:\n%s"
                             .formatted(
                                     server,
                                     said.substring(Math.max(0, said.indexOf("Statistics")))));

@@ -16,15 +16,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an edge takes of its machine when nothing happens: memory a minute after its lab converged,
- * and processor time in the minute from then on. The edge is the one with the most peers.
- *
- * @param manifests of the lab, the same for every build
+ * Measures the resources that an idle edge uses: memory one minute after the lab has converged, and CPU time during the following minute. The edge with the most peers is measured.
+ * @param manifests the lab's manifests, which are the same for every build
  */
 record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
     private static final Duration SETTLING = Duration.ofMinutes(1);
 
-    /** All that a node does at rest it does within this time, but for measuring MTUs. */
+    /**
+     * The measurement period. It covers every periodic task of an idle node except path MTU discovery.
+     */
     private static final Duration WATCHED = Duration.ofMinutes(1);
 
     @Override
@@ -33,7 +33,7 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
             build.lab("up", "-f", manifests.toString());
             var edge = edge(build.lab("status", "-o", "json"));
             var network = build.lab("exec", edge, "--", "readlink", "/proc/self/ns/net").strip();
-            progress.print("the lab has converged; " + edge + " is watched for two minutes");
+            progress.print("the lab has converged; observing " + edge + " for two minutes");
             Await.pass(SETTLING);
             return figures(new NetworkProcesses(network));
         } finally {
@@ -43,9 +43,9 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
 
     private static List<Measurement> figures(NetworkProcesses edge) {
         var jvm = edge.jvm();
-        var rss = figure("rss", "memory of the JVM", Unit.BYTES, jvm.bytes("VmRSS"));
-        var anonymous = figure("anonymous", "  of it no file's", Unit.BYTES, jvm.bytes("RssAnon"));
-        var threads = figure("threads", "  its threads", Unit.PIECES, jvm.number("Threads"));
+        var rss = figure("rss", "JVM memory (RSS)", Unit.BYTES, jvm.bytes("VmRSS"));
+        var anonymous = figure("anonymous", "  anonymous memory", Unit.BYTES, jvm.bytes("RssAnon"));
+        var threads = figure("threads", "  threads", Unit.PIECES, jvm.number("Threads"));
         var before = edge.time();
         long written = edge.writes();
         long start = System.nanoTime();
@@ -58,30 +58,32 @@ record EdgeFootprint(Path manifests, Progress progress) implements Benchmark {
                 rss,
                 anonymous,
                 threads,
-                figure("cpu", "processor time", Unit.MILLISECONDS, spent.toMillis() / seconds),
-                figure("writes", "system calls that write", Unit.RATE, writes),
-                figure("jars", "Selvedge's own jars", Unit.BYTES, jars.own()),
-                figure("libraries", "other jars", Unit.BYTES, jars.others()));
+                figure("cpu", "CPU time", Unit.MILLISECONDS, spent.toMillis() / seconds),
+                figure("writes", "write system calls", Unit.RATE, writes),
+                figure("jars", "size of Selvedge jars", Unit.BYTES, jars.own()),
+                figure("libraries", "size of library jars", Unit.BYTES, jars.others()));
     }
 
     private static Measurement figure(String name, String words, Unit unit, Number value) {
         return new Measurement(name, words, unit, value.doubleValue());
     }
 
-    /** Of the nodes that are edges, the one with the most tunnels. */
+    /**
+     * Returns the name of the edge with the most tunnels, given the output of {@code lab status -o json}.
+     */
     static String edge(String status) {
         try {
             return list(JSON.std.mapFrom(status).get("nodes")).stream()
                     .filter(node -> List.of("edge").equals(node.get("roles")))
                     .max(Comparator.comparingInt(node -> list(node.get("tunnels")).size()))
                     .map(node -> String.valueOf(node.get("node")))
-                    .orElseThrow(() -> new LabException("the lab has no edge"));
+                    .orElseThrow(() -> new LabException("the lab has no edge node to measure"));
         } catch (IOException malformed) {
-            throw new LabException("'lab status -o json' says: " + status, malformed);
+            throw new LabException("failed to parse the output of 'lab status -o json': " + status, malformed);
         }
     }
 
-    @SuppressWarnings("unchecked") // in the status, lists are of objects
+    @SuppressWarnings("unchecked") // All lists read from the status contain JSON objects.
     private static List<Map<String, Object>> list(@Nullable Object value) {
         return value instanceof List<?> list ? (List<Map<String, Object>>) list : List.of();
     }

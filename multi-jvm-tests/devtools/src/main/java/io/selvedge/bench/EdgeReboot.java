@@ -14,8 +14,7 @@ import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 
 /**
- * An edge of the demo loses its processes and what they put into the kernel, and starts again; pods
- * of others ask its pod.
+ * Measures how soon an edge's pod is reachable again after a reboot. The benchmark kills the processes of a demo edge, removes their kernel state, restarts the edge, and pings its pod from other nodes.
  */
 record EdgeReboot(Path manifests, int busy) implements Benchmark {
     private static final String NETNS = "selv-" + Checkout.LAB + "-";
@@ -23,7 +22,9 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
     private static final String POD = "10.244.2.2";
     private static final Duration SETTLING = Duration.ofSeconds(20);
 
-    /** Less than any machine takes to boot. */
+    /**
+     * The time for which the edge stays down, which is shorter than the boot time of any real host.
+     */
     private static final Duration OFF = Duration.ofSeconds(10);
 
     private static final String POWER_OFF =
@@ -69,10 +70,12 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
         }
     }
 
-    /** When the node is started: the lab's own command takes half as long again. */
+    /**
+     * Waits for the edge's first process and returns the {@link System#nanoTime} at which it appeared. Timing starts there to exclude the considerable startup time of the lab command.
+     */
     private static long firstProcess() {
         var pids = List.of("ip", "netns", "pids", NETNS + EDGE);
-        Await.require(SETTLING, EDGE + " does not start", () -> !Exec.must(pids, "").isBlank());
+        Await.require(SETTLING, EDGE + " did not start before the timeout", () -> !Exec.must(pids, "").isBlank());
         return System.nanoTime();
     }
 
@@ -81,11 +84,11 @@ record EdgeReboot(Path manifests, int busy) implements Benchmark {
                 List.of("ip", "netns", "exec", NETNS + from + "-a", "fping", "-r0", "-t100", POD);
         if (!Await.until(Duration.ofMinutes(3), () -> Exec.run(ping, "").code() == 0)) {
             throw new LabException(
-                    "the pod of %s does not answer that of %s".formatted(EDGE, from));
+                    ("the pod on %s did not answer pings from the pod on %s within" + " three minutes").formatted(EDGE, from));
         }
         return new Measurement(
                 from,
-                "its pod answers that of " + from,
+                "time until the pod is reachable from " + from,
                 Unit.SECONDS,
                 (System.nanoTime() - start) / 1e9);
     }

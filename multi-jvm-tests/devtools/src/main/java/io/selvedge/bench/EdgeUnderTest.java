@@ -34,19 +34,21 @@ import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 
 /**
- * The real node of an edge, to which the benchmark is authority and connector: it signs records,
- * and sends them through the tunnel. So a change counts from where kube-proxy's does: when the news
- * leave for the node.
+ * Controls a real edge node for which the benchmark acts as both authority and connector: it signs service records and sends them through the tunnel. As for kube-proxy, the latency of a change is measured from the moment when the update is sent to the node.
  */
 final class EdgeUnderTest implements AutoCloseable {
     private static final String EDGE = "edge1";
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration SETTLING = Duration.ofSeconds(75);
 
-    /** A node takes no more from one sender. */
+    /**
+     * The pause after each update, which prevents the node's per-sender rate limit from dropping updates.
+     */
     private static final Duration PACE = Duration.ofMillis(25);
 
-    /** For so long a node at rest takes less than a tenth of a processor. */
+    /**
+     * The period during which the node must use less than 10% of a CPU to count as idle.
+     */
     private static final Duration REST = Duration.ofSeconds(3);
 
     private final Lab lab;
@@ -94,7 +96,9 @@ final class EdgeUnderTest implements AutoCloseable {
         return this;
     }
 
-    /** Adds to its disk what it would have heard. */
+    /**
+     * Writes the missing service records directly to the edge's record store, as if the edge had received them by gossip.
+     */
     EdgeUnderTest learn(SyntheticServices crowd) throws IOException {
         try (var file =
                 RecordFile.open(
@@ -110,11 +114,13 @@ final class EdgeUnderTest implements AutoCloseable {
         return this;
     }
 
-    /** Seconds until it has its rules. */
+    /**
+     * Starts the edge, waits until it is idle, and returns the seconds that it took to install its service rules.
+     */
     double start() {
         double seconds = commits.untilServing(lab.process(EDGE)::start);
         await(() -> lab.status(EDGE) != null);
-        Await.pass(Duration.ofSeconds(10)); // in which it finds that its peers are off
+        Await.pass(Duration.ofSeconds(10)); // Give the edge time to detect that its peers are down.
         awaitRest();
         return seconds;
     }
@@ -131,7 +137,9 @@ final class EdgeUnderTest implements AutoCloseable {
                         .limit(15));
     }
 
-    /** Seconds from the deletion of its table until that is whole again. */
+    /**
+     * Deletes the edge's nftables service table and returns the seconds until the edge has restored it.
+     */
     double reload() {
         var netns = lab.netns(EDGE);
         var request = "delete table " + NftServiceTable.TABLE;
@@ -141,8 +149,7 @@ final class EdgeUnderTest implements AutoCloseable {
     }
 
     /**
-     * What follows a start or a load, such as a second look at the table, is not the next one's
-     * cost.
+     * Waits until the edge is idle, so that follow-up work such as a second check of the table does not affect the next measurement.
      */
     private void awaitRest() {
         await(() -> {
@@ -152,7 +159,9 @@ final class EdgeUnderTest implements AutoCloseable {
         });
     }
 
-    /** Seconds until one pod's new address is in the kernel. */
+    /**
+     * Changes the address of one pod and returns the seconds until the change is in the kernel.
+     */
     double change(SyntheticServices crowd) {
         changed = changes * 7_919 % crowd.size();
         return tell(SyntheticServices.spec(cluster, changed, ++changes));
@@ -174,7 +183,10 @@ final class EdgeUnderTest implements AutoCloseable {
         return seconds;
     }
 
-    /** Fails unless the kernel has all endpoints, and the last change. */
+    /**
+     * Verifies that the kernel has all service endpoints and the latest change.
+     * @throws LabException if either is missing
+     */
     void confirm() {
         var held = lab.netns(EDGE).must("nft", "list map " + NftServiceTable.TABLE + " to_tcp4");
         if (held.split(" \\. 8080", -1).length <= known * SyntheticServices.PODS
@@ -185,7 +197,7 @@ final class EdgeUnderTest implements AutoCloseable {
                                         + " ")
                         .matcher(held)
                         .find()) {
-            throw new LabException("the kernel does not hold what was measured");
+            throw new LabException("the measurement is invalid: the nftables service map lacks endpoints" + " or the latest change");
         }
     }
 
@@ -198,7 +210,7 @@ final class EdgeUnderTest implements AutoCloseable {
     }
 
     private static void await(BooleanSupplier condition) {
-        Await.require(PATIENCE, EDGE + " does not come to rest", condition);
+        Await.require(PATIENCE, EDGE + " did not become ready and idle before the timeout", condition);
     }
 
     @Override

@@ -26,15 +26,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Edges behind one address, each with its own key: one IKE daemon plays them, and its kernel
- * answers their probes. Few, for what a daemon spends on a tunnel grows with how many it has.
+ * Emulates a group of edges that share one address, each with its own key. One IKE daemon negotiates all their tunnels, and the kernel answers probes for them. Groups are small because a daemon's cost per tunnel grows with its number of tunnels.
  */
 final class EmulatedSite implements AutoCloseable {
     static final int EDGES = 50;
 
     static final Path CHARON = Path.of("/usr/sbin/charon-systemd");
 
-    /** Beginnings under way. */
+    /**
+     * The maximum number of IKE negotiations in progress at the same time.
+     */
     private static final int AT_ONCE = 5;
 
     private final List<OwnIkeKey> keys;
@@ -43,10 +44,9 @@ final class EmulatedSite implements AutoCloseable {
     private final CharonIpsec daemon;
 
     /**
-     * Plugs it into a LAN; the lab's end removes it.
-     *
-     * @param box that has the LAN's bridge
-     * @param outside its address there, in a /24
+     * Creates the site's network namespace and attaches it to a LAN. The namespace is removed together with the lab.
+     * @param box the network namespace that contains the LAN's bridge
+     * @param outside the site's address on that LAN, in a /24 subnet
      */
     EmulatedSite(
             Lab lab,
@@ -56,7 +56,8 @@ final class EmulatedSite implements AutoCloseable {
             List<Connection> connections,
             List<OwnIkeKey> keys) {
         this.keys = keys;
-        // It is told its address: to find it, the daemon would read all routes for each tunnel.
+        // Set the local address explicitly, or the daemon would read all routes for each tunnel to
+        // find it.
         this.connections =
                 connections.stream()
                         .map(each -> each.between(outside, each.remoteAddresses()))
@@ -85,7 +86,9 @@ final class EmulatedSite implements AutoCloseable {
         daemon = new CharonIpsec(charon, keys);
     }
 
-    /** With a new daemon, which has no tunnel. */
+    /**
+     * Starts a new IKE daemon without any tunnels, and loads the keys and connections into it.
+     */
     void begin() throws IOException {
         charon.stop();
         var wanted = new TreeMap<String, Planned<IpsecResource>>();
@@ -95,11 +98,13 @@ final class EmulatedSite implements AutoCloseable {
                 .forEach(resource ->
                         wanted.put(
                                 resource.key(),
-                                new Planned<>(resource, new Reason("played", List.of()))));
+                                new Planned<>(resource, new Reason("emulated", List.of()))));
         daemon.apply(Diff.between(daemon.observe(), wanted));
     }
 
-    /** Begins some of what is missing, and gives how many stand. */
+    /**
+     * Initiates a limited number of the missing tunnels and returns the number of established tunnels.
+     */
     long connect() throws IOException {
         var all = daemon.associations();
         long standing =

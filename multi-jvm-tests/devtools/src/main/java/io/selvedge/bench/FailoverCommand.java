@@ -6,17 +6,19 @@ import io.selvedge.lab.Progress;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code selvedge bench failover}: for how long pods are apart when a connector goes (N7). */
+/**
+ * Implements {@code selvedge bench failover}, which measures how long pod traffic is interrupted when a connector fails.
+ */
 @Command(
         name = "failover",
         description =
-                "Time that pods are apart when a connector is killed or cut off, and what its return costs.",
+                "Measure the pod traffic outage when a connector is killed or" + " disconnected, and the packet loss when it returns.",
         footer = "  selvedge bench failover --rounds 1 --times 50")
 final class FailoverCommand extends BenchmarkCommand {
     @Option(
             names = "--times",
             paramLabel = "N",
-            description = "Kills, and as many cuts (default: ${DEFAULT-VALUE}).")
+            description = "Number of times to kill a connector, and to disconnect one (default:" + " ${DEFAULT-VALUE}).")
     private int times = 5;
 
     @Override

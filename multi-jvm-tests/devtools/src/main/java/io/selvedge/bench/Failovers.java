@@ -21,14 +21,15 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * The connector that carries for an edge goes, again and again, while its pod pings one that is
- * reached by the relay alone.
+ * Measures connector failover by repeatedly killing or disconnecting an edge's active connector. Meanwhile a pod on the edge pings a pod that is reachable only through the connector.
  */
 record Failovers(Path manifests, int times, Progress progress) implements Benchmark {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final long PROMISED_MILLIS = 1_500;
 
-    /** Back for less, a connector that goes again is distrusted for longer. */
+    /**
+     * The minimum wait between outages. A connector that fails again sooner is treated as flapping and avoided for longer.
+     */
     private static final Duration FORGIVEN = Duration.ofSeconds(6);
 
     @Override
@@ -56,7 +57,7 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
                             () -> {
                                 outage.begin(lab, connector);
                                 await(
-                                        "edges leave " + connector,
+                                        "edges stop using " + connector,
                                         () ->
                                                 edges(lab)
                                                         .noneMatch(edge ->
@@ -71,7 +72,7 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
                                 awaitBest(lab);
                             });
             progress.print(
-                    "%s %s: %d ms apart; its return lost %d of %d"
+                    "%s %s: outage of %d ms; failback lost %d of %d pings"
                             .formatted(
                                     connector,
                                     outage,
@@ -84,35 +85,37 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
         }
         Collections.sort(gaps);
         return List.of(
-                new Measurement("outages", "kills and cuts", Unit.PIECES, gaps.size()),
+                new Measurement("outages", "connector failures", Unit.PIECES, gaps.size()),
                 new Measurement(
                         "within",
-                        "of these over within 1.5 s",
+                        "failovers within 1.5 s",
                         Unit.PIECES,
                         (double) gaps.stream().filter(gap -> gap <= PROMISED_MILLIS).count()),
                 new Measurement(
-                        "median", "apart, median", Unit.SECONDS, gaps.get(gaps.size() / 2) / 1e3),
-                new Measurement("longest", "apart, longest", Unit.SECONDS, gaps.getLast() / 1e3),
-                new Measurement("sent", "pings while connectors returned", Unit.PIECES, sent),
-                new Measurement("lost", "of these lost", Unit.PIECES, lost));
+                        "median", "median outage", Unit.SECONDS, gaps.get(gaps.size() / 2) / 1e3),
+                new Measurement("longest", "longest outage", Unit.SECONDS, gaps.getLast() / 1e3),
+                new Measurement("sent", "pings sent during failback", Unit.PIECES, sent),
+                new Measurement("lost", "pings lost during failback", Unit.PIECES, lost));
     }
 
-    /** Pings from before it happens until an answer after it. */
+    /**
+     * Pings between two pods from before an action starts until the first reply after it has finished, and returns the ping statistics.
+     */
     private static PingReport under(Lab lab, Runnable happens) {
         try (var pinger =
                 Pinger.start(
                         "edge1->edge2", lab.netns("edge1-a"), null, lab.podAddress("edge2-a"))) {
-            await("pods talk", () -> pinger.answeredAfter(1));
+            await("pods reach each other", () -> pinger.answeredAfter(1));
             happens.run();
             int last = pinger.highest();
-            await("pods talk again", () -> pinger.answeredAfter(last));
+            await("pods reach each other again", () -> pinger.answeredAfter(last));
             return Pinger.stop(List.of(pinger)).getFirst();
         }
     }
 
     private static void awaitBest(Lab lab) {
         await(
-                "edges are on their best connectors",
+                "edges use their preferred connectors",
                 () -> edges(lab).allMatch(NodeAnswer::isOnItsBestConnector));
     }
 
@@ -122,6 +125,6 @@ record Failovers(Path manifests, int times, Progress progress) implements Benchm
 
     private static void await(String what, BooleanSupplier holds) {
         Await.require(
-                PATIENCE, "not so after %d s: %s".formatted(PATIENCE.toSeconds(), what), holds);
+                PATIENCE, "timed out after %d s waiting until %s".formatted(PATIENCE.toSeconds(), what), holds);
     }
 }

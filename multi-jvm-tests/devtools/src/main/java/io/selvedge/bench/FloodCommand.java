@@ -6,47 +6,49 @@ import io.selvedge.lab.Progress;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code selvedge bench flood}: what one hostile node costs its connector. Needs root. */
+/**
+ * Implements {@code selvedge bench flood}, which measures the CPU load that one hostile node can cause on its connector. Requires root.
+ */
 @Command(
         name = "flood",
-        description = "What a connector spends on a valid node that floods it, by kind of message.",
+        description = "Measure a connector's CPU usage while an enrolled node floods it, for each" + " kind of message.",
         footer = "  selvedge bench flood --rate 6000 --rounds 1")
 final class FloodCommand extends BenchmarkCommand {
     @Option(
             names = "--rate",
             paramLabel = "N",
-            description = "Messages a second (default: ${DEFAULT-VALUE}).")
+            description = "Number of messages per second (default: ${DEFAULT-VALUE}).")
     private int rate = 6_000;
 
     @Option(
             names = "--first",
             paramLabel = "KIND",
             description =
-                    "What the flood begins with: ${COMPLETION-CANDIDATES} (default: ${DEFAULT-VALUE}). The others of its plane follow: that of the cluster begins at HANDSHAKE, that of tunnels at STUN.")
+                    "Kind of message to send first: ${COMPLETION-CANDIDATES}" + " (default: ${DEFAULT-VALUE}). The other kinds in its group" + " follow. In this list, the node agent group comes first, the" + " Akka cluster group starts at HANDSHAKE, and the tunnel group" + " starts at STUN.")
     private Flooder.Kind first = Flooder.Kind.PUSH;
 
-    @Option(names = "--hub", description = "A second connector floods, and no edge.")
+    @Option(names = "--hub", description = "Flood from a second connector instead of from an edge.")
     private boolean hub;
 
     @Option(
             names = "--authority",
-            description = "The node that holds the authority floods a second connector.")
+            description = "Flood a second connector from the node that runs the authority.")
     private boolean authority;
 
-    @Option(names = "--minute", description = "The first kind alone, for a minute.")
+    @Option(names = "--minute", description = "Send only the first kind of message, for one minute.")
     private boolean minute;
 
     @Override
     Benchmark benchmark(Checkout current, Progress progress) {
         if (authority && first.plane() != Flooder.Plane.FABRIC) {
             throw new IllegalArgumentException(
-                    "--authority goes with the kinds before HANDSHAKE: the others end its JVM");
+                    "--authority requires a --first kind listed before HANDSHAKE," + " because the other kinds stop the JVM that runs the authority");
         }
         if (rate < 1) {
-            throw new IllegalArgumentException("--rate must be 1 or more");
+            throw new IllegalArgumentException("--rate must be at least 1");
         }
         if (hub && authority) {
-            throw new IllegalArgumentException("one node floods: give --hub or --authority");
+            throw new IllegalArgumentException("--hub and --authority cannot be combined, because only one node sends" + " the flood");
         }
         return new FloodedConnector(
                 current.file(hub || authority ? "examples/standby" : "examples/demo"),

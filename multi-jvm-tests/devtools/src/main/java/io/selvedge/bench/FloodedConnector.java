@@ -25,12 +25,9 @@ import java.util.Objects;
 import java.util.stream.DoubleStream;
 
 /**
- * A lab's connector while a {@link Flooder} runs on another node: what all its processes spend
- * more, and how much later an edge hears of a change.
- *
- * @param first the kind that meets a connector which has slowed nothing yet; those of its plane
- *     follow
- * @param minute whether that goes on for a minute, and no other follows
+ * Measures a lab connector while a {@link Flooder} on another node floods it. Reports the additional CPU time of all the connector's processes, and the additional delay until an edge receives a change.
+ * @param first the message kind that is sent first, before the connector has throttled the sender; the other kinds of its group follow
+ * @param minute whether to send only the first kind, for one minute
  */
 record FloodedConnector(
         Path manifests,
@@ -52,7 +49,7 @@ record FloodedConnector(
             build.lab("up", "-f", manifests.toString());
             return measure(LabSession.of(Checkout.LAB, progress).open());
         } catch (IOException failed) {
-            throw new LabException("cannot flood: " + failed, failed);
+            throw new LabException("the flood benchmark failed: " + failed, failed);
         } finally {
             build.removeLab();
         }
@@ -66,13 +63,13 @@ record FloodedConnector(
         }
         Await.pass(SETTLING);
         var rest = DoubleStream.generate(() -> spent(connector)).limit(5).summaryStatistics();
-        // The least of several: a JVM that has just started still compiles.
+        // Use the minimum of several samples, because a newly started JVM is still compiling code.
         double idle = rest.getMin();
         var figures = new ArrayList<Measurement>();
         figures.add(
                 new Measurement(
                         "noise",
-                        "more in the dearest %d s without a flood".formatted(WATCHED.toSeconds()),
+                        "extra CPU time in the busiest %d s without a flood".formatted(WATCHED.toSeconds()),
                         Unit.MILLISECONDS,
                         rest.getMax() - idle));
         if (minute) {
@@ -80,18 +77,19 @@ record FloodedConnector(
             return figures;
         }
         var delays = new ArrayList<Double>();
-        // In two rounds, or what the authority does after a change would count as the flood's.
+        // Measure CPU time and delays in separate passes, or the authority's work on the changes
+        // would be attributed to the flood.
         figures.add(
                 new Measurement(
                         "onset",
-                        "more in the first %d s: %s".formatted(WATCHED.toSeconds(), name(first)),
+                        "extra CPU time in the first %d s: %s".formatted(WATCHED.toSeconds(), name(first)),
                         Unit.MILLISECONDS,
                         spent(lab, connector, first) - idle));
         for (var kind : first.siblings()) {
             figures.add(
                     new Measurement(
                             name(kind),
-                            "more from then on: " + name(kind),
+                            "extra CPU time, sustained: " + name(kind),
                             Unit.MILLISECONDS,
                             spent(lab, connector, kind) - idle));
         }
@@ -108,7 +106,7 @@ record FloodedConnector(
         figures.add(
                 new Measurement(
                         "delayP99",
-                        "honest news come later, p99",
+                        "extra delay of legitimate changes, p99",
                         Unit.SECONDS,
                         delays.get(Math.ceilDiv(delays.size() * 99, 100) - 1) - usual));
         return figures;
@@ -125,12 +123,12 @@ record FloodedConnector(
             return List.of(
                     new Measurement(
                             "minute",
-                            "more in the first minute: " + name(first),
+                            "extra CPU time in the first minute: " + name(first),
                             Unit.MILLISECONDS,
                             more.getAverage()),
                     new Measurement(
                             "dearest",
-                            "in its dearest %d s".formatted(WATCHED.toSeconds()),
+                            "extra CPU time in the busiest %d s of that minute".formatted(WATCHED.toSeconds()),
                             Unit.MILLISECONDS,
                             more.getMax()));
         } finally {
@@ -153,7 +151,7 @@ record FloodedConnector(
     }
 
     private Process flood(Lab lab, Flooder.Kind kind) throws IOException {
-        progress.print("%d a second: %s".formatted(rate, name(kind)));
+        progress.print("sending %d messages per second: %s".formatted(rate, name(kind)));
         var command =
                 Jvm.of(
                         Flooder.class.getName(),
@@ -166,14 +164,14 @@ record FloodedConnector(
                         .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
         if (flooder.getInputStream().read() < 0) {
-            throw new IOException("the flooder has ended");
+            throw new IOException("the flooder process exited before it started sending");
         }
         return flooder;
     }
 
     private static void end(Process flooder) {
         if (!flooder.isAlive()) {
-            throw new LabException("the flooder has ended before its time");
+            throw new LabException("the flooder process exited before the measurement was complete");
         }
         flooder.destroyForcibly().onExit().join();
     }
@@ -185,7 +183,9 @@ record FloodedConnector(
         return node.time().minus(before).toMillis() * 1e9 / (System.nanoTime() - start);
     }
 
-    /** Seconds from a changed manifest of the connector until an edge has its grant; sorted. */
+    /**
+     * Changes the connector's Node manifest several times and returns the seconds until an edge had each new grant, in ascending order.
+     */
     private static List<Double> changes(Lab lab) throws IOException {
         var file = lab.intentFolder().resolve("nodes.yaml");
         var scope =
@@ -198,7 +198,7 @@ record FloodedConnector(
             AtomicFile.write(
                     file, Files.readString(file).replaceFirst("/zone: .*", "/zone: z" + start));
             if (!Await.until(SETTLING, () -> !held(lab, scope).equals(before))) {
-                throw new LabException("a change had no effect within " + SETTLING);
+                throw new LabException("a manifest change did not reach edge1 within " + SETTLING);
             }
             seconds.add((System.nanoTime() - start) / 1e9);
         }

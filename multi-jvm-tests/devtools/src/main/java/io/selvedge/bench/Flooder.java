@@ -33,26 +33,36 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A node with a valid key that says one kind of message, each time another, until it is killed. */
+/**
+ * A benchmark process that uses a valid node key to flood a connector with varying messages of one kind, until the process is killed.
+ */
 final class Flooder {
-    /** More than a node remembers to have proven, and than it hears of one in a minute. */
+    /**
+     * The number of distinct messages in a flood. It exceeds both the receiver's cache of verified messages and the number that the receiver accepts from one sender per minute.
+     */
     private static final int DIFFERENT = 2_400;
 
-    /** Above all that the node, or a former flood, has used. */
-    @SuppressWarnings("TimeInStaticInitializer") // a process is one flood
+    /**
+     * The version epoch for flood messages, higher than any epoch that the node or an earlier flood has used.
+     */
+    @SuppressWarnings("TimeInStaticInitializer") // Each process runs only one flood.
     private static final long EPOCH = Instant.now().getEpochSecond();
 
     private static final int REPORTS = 32;
     private static final Scope FABRIC = new Scope.Fabric();
 
-    /** Which part of a connector reads a message. */
+    /**
+     * The component of a connector that handles a flood message: the node agent ({@code FABRIC}), the Akka cluster, or the tunnel layer.
+     */
     enum Plane {
         FABRIC,
         CLUSTER,
         TUNNELS
     }
 
-    /** What a connector reads, plane by plane. */
+    /**
+     * The kinds of message with which a connector can be flooded, grouped by the component that handles them.
+     */
     enum Kind {
         SUMMARY,
         AGREED,
@@ -81,13 +91,17 @@ final class Flooder {
                     : compareTo(HANDSHAKE) >= 0 ? Plane.CLUSTER : Plane.FABRIC;
         }
 
-        /** Those of its plane, itself among them. */
+        /**
+         * Returns all message kinds that the same component handles, including this kind.
+         */
         List<Kind> siblings() {
             return Stream.of(values()).filter(each -> each.plane() == plane()).toList();
         }
     }
 
-    /** Sends one message. */
+    /**
+     * Sends one flood message.
+     */
     @FunctionalInterface
     interface Sender {
         void send(long number) throws IOException;
@@ -95,7 +109,9 @@ final class Flooder {
 
     private Flooder() {}
 
-    /** Takes the node's settings, a kind, and how many a second; prints a line when it begins. */
+    /**
+     * Starts a flood. The arguments are the node's configuration file, the message kind and the number of messages per second. Prints one line when the flood starts.
+     */
     public static void main(String[] arguments) throws IOException {
 
         var settings = NodeSettings.load(Path.of(arguments[0]));
@@ -174,7 +190,7 @@ final class Flooder {
             case DETOUR -> gossip.apply(new GossipMessage.Detour());
             case BATCH -> report.apply(batch(number));
             case HELLO -> report.apply(new ReportMessage.Hello(number, 0));
-            default -> throw new IllegalArgumentException(kind + " is not of the fabric plane");
+            default -> throw new IllegalArgumentException(kind + " is not a message kind that the node agent handles");
         };
     }
 
@@ -208,8 +224,7 @@ final class Flooder {
     }
 
     /**
-     * Full, and news to the journal whichever were lost before it: until the flood begins to repeat
-     * itself.
+     * Builds a full batch of reports. The journal treats each batch as new even if earlier batches were lost, until the flood starts to repeat its messages.
      */
     private static ReportMessage batch(int number) {
         long first = (long) number * REPORTS;

@@ -5,10 +5,12 @@ package io.selvedge.bench;
 import io.selvedge.lab.Progress;
 import picocli.CommandLine.Command;
 
-/** {@code selvedge bench footprint}: what an edge takes of its machine. Needs root. */
+/**
+ * Implements {@code selvedge bench footprint}, which measures the resources that an idle edge uses on its host. Requires root.
+ */
 @Command(
         name = "footprint",
-        description = "Memory, threads, processor time and jars of an edge of the demo, at rest.",
+        description = "Measure the memory, threads, CPU time and jar size of an idle edge in the" + " demo lab.",
         footer = "  selvedge bench footprint --against HEAD~1 --rounds 5")
 final class FootprintCommand extends BenchmarkCommand {
     @Override

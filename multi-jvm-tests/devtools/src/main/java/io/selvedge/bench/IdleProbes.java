@@ -19,8 +19,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What an edge of the demo sends by idle tunnels; then the way to its peers is cut, again and
- * again, while no pod talks.
+ * Measures the traffic that a demo edge sends through idle tunnels. It then repeatedly cuts the path to a peer while there is no pod traffic, and measures how soon the failure is detected.
  */
 record IdleProbes(Path manifests, int times, Progress progress) implements Benchmark {
     private static final String EDGE = "edge4";
@@ -28,12 +27,16 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration WATCHED = Duration.ofMinutes(3);
 
-    /** Probes hurry for some seconds after a change. */
+    /**
+     * The minimum wait between cuts, because probes run at a higher rate for a few seconds after a change.
+     */
     private static final Duration CALM = Duration.ofSeconds(8);
 
     private static final Pattern COUNTED = Pattern.compile("packets (\\d+) bytes (\\d+)");
 
-    /** IPv4, UDP and ESP with AES-GCM around a packet of whole words (RFC 3948, RFC 4106). */
+    /**
+     * The bytes that IPv4, UDP and ESP with AES-GCM add to a packet whose length is a multiple of four (RFC 3948, RFC 4106).
+     */
     private static final int WRAPPING = 20 + 8 + 8 + 8 + 4 + 16;
 
     @Override
@@ -48,7 +51,7 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
     }
 
     private List<Measurement> bytes(Lab lab) {
-        progress.print(EDGE + " is left alone, then watched for three minutes");
+        progress.print("waiting for " + EDGE + " to become idle, then counting its traffic for three minutes");
         await(lab, "direct");
         Await.pass(Duration.ofMinutes(1));
         lab.netns(EDGE).nft(counting("ipsec0") + counting("ipsec1"));
@@ -59,32 +62,31 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
                                 "probes-ipsec1",
                                 PEERS.size(),
                                 "edge",
-                                "bytes of probes to each edge"),
+                                "probe bytes to each edge"),
                         rates(
                                 lab,
                                 "all-ipsec1",
                                 PEERS.size(),
                                 "edgeAll",
-                                "  with gossip and membership"),
+                                "  including gossip and cluster membership"),
                         rates(
                                 lab,
                                 "probes-ipsec0",
                                 1,
                                 "connector",
-                                "bytes of probes to the connector"),
+                                "probe bytes to the connector"),
                         rates(
                                 lab,
                                 "all-ipsec0",
                                 1,
                                 "connectorAll",
-                                "  with gossip, membership and reports"))
+                                "  including gossip, cluster membership and reports"))
                 .flatMap(List::stream)
                 .toList();
     }
 
     /**
-     * In a table that the node takes for its own, or it would probe anew. What is larger asks for
-     * the MTU; TCP and UDP are tried at the port that discards.
+     * Returns nftables rules that count the traffic on a tunnel interface. The table has a name that the node regards as its own, because a foreign table would trigger extra probes. Large pings are MTU probes and are excluded. TCP and UDP probes use the discard port.
      */
     private static String counting(String device) {
         return """
@@ -116,7 +118,7 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
                 new Measurement(name, words, Unit.RATE, bytes),
                 new Measurement(
                         name + "Wrapped",
-                        "    in ESP, UDP and IP",
+                        "    including ESP, UDP and IP headers",
                         Unit.RATE,
                         bytes + packets * WRAPPING));
     }
@@ -133,7 +135,7 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
             await(lab, peer, "relay", 2);
             both.add((System.nanoTime() - cut) / 1e9);
             progress.print(
-                    "the way to %s is left after %.2f s, by both ends after %.2f s"
+                    ("path to %s cut: one end switched to the relay after %.2f s," + " both ends after %.2f s")
                             .formatted(peer, first.getLast(), both.getLast()));
             lab.healAll();
             await(lab, "direct");
@@ -142,12 +144,12 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
         return List.of(
                 new Measurement(
                         "noticed",
-                        "until a dead path is noticed, longest",
+                        "longest time to detect a failed path",
                         Unit.SECONDS,
                         Collections.max(first)),
                 new Measurement(
                         "left",
-                        "  until both ends have left it, longest",
+                        "  until both ends use the relay",
                         Unit.SECONDS,
                         Collections.max(both)));
     }
@@ -164,7 +166,7 @@ record IdleProbes(Path manifests, int times, Progress progress) implements Bench
                                         .filter(it -> it)
                                         .count()
                                 >= ends)) {
-            throw new LabException("%s and %s do not come to say '%s'".formatted(EDGE, peer, path));
+            throw new LabException("timed out waiting for %s and %s to report the path '%s'".formatted(EDGE, peer, path));
         }
     }
 

@@ -9,8 +9,7 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 
 /**
- * What iptables-restore alone takes for rules of the shape that kube-proxy gives it: a chain for
- * each service and each pod.
+ * Measures how long iptables-restore alone takes to load rules like those of kube-proxy, with one chain per service and one per pod.
  */
 record IptablesBaseline(Netns netns) {
     List<Measurement> measure(SyntheticServices crowd) {
@@ -30,7 +29,7 @@ record IptablesBaseline(Netns netns) {
                                 restore(chains, rules)),
                         crowd.seconds(
                                 "iptablesChange",
-                                "    one change",
+                                "    single change",
                                 ServiceLab.median(
                                         IntStream.rangeClosed(1, 3).mapToDouble(this::change))));
         netns.must("nft", "flush ruleset");

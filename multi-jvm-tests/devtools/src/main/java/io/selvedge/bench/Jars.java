@@ -20,15 +20,16 @@ import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 
 /**
- * The jars that a JVM has for its classes.
- *
- * @param own bytes of Selvedge's
- * @param others bytes of all others
+ * The total size of the jars on a JVM's class path and module path.
+ * @param own the size of Selvedge's jars, in bytes
+ * @param others the size of all other jars, in bytes
  */
 record Jars(long own, long others) {
     private static final String OWN_PACKAGES = "io/selvedge/";
 
-    /** Asks the JVM itself: it alone knows what its wildcards and option files came to. */
+    /**
+     * Measures the jars of a running JVM. The paths are queried with jcmd, because only the JVM knows how its wildcards and option files were expanded.
+     */
     static Jars of(long jvm) {
         var jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
         var answer = Exec.run(List.of(jcmd, Long.toString(jvm), "VM.system_properties"), "");
@@ -43,7 +44,7 @@ record Jars(long own, long others) {
                             .map(Path::of)
                             .toList());
         } catch (IOException unreadable) {
-            throw new LabException("cannot read the jars of process " + jvm, unreadable);
+            throw new LabException("failed to read the jars of process " + jvm, unreadable);
         }
     }
 
@@ -61,7 +62,9 @@ record Jars(long own, long others) {
         return new Jars(own, others);
     }
 
-    /** Those too that jars name in their manifests (JAR File Specification, Class-Path). */
+    /**
+     * Returns the given jars and all jars that their manifests reference, transitively (JAR File Specification, Class-Path).
+     */
     private static Set<Path> withDependencies(List<Path> classPath) throws IOException {
         var found = new LinkedHashSet<Path>();
         var waiting = new ArrayDeque<>(classPath);

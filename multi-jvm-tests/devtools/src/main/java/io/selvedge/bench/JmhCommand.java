@@ -7,19 +7,23 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code selvedge bench jmh}: what one step costs, for each step a node takes with a record. */
+/**
+ * Implements {@code selvedge bench jmh}, which runs JMH microbenchmarks for each step in a node's processing of records.
+ */
 @Command(
         name = "jmh",
-        description = "Time single steps: merge, digest, verify, view, plan.",
+        description = "Run JMH microbenchmarks for record processing: merge, digest, verify, view" + " and plan.",
         footer = {"  selvedge bench jmh", "  selvedge bench jmh 'Planner.*'"})
 final class JmhCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "PATTERN",
-            description = "A regular expression in the benchmarks' names (default: all of them).")
+            description = "Regular expression that selects benchmarks by name (default: all).")
     private String pattern = ".*";
 
-    /** Maven runs them: they are among the tests, and need classes that JMH makes. */
+    /**
+     * Runs the microbenchmarks through Maven, because they are test sources and need classes that JMH generates.
+     */
     @Override
     public Integer call() throws IOException, InterruptedException {
         try (var here = Checkout.current()) {

@@ -19,8 +19,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real kube-proxy in its nftables mode, fed by the lab's API server. It syncs at once, and
- * never by the clock.
+ * Runs the real kube-proxy in nftables mode against the lab's API server, as a baseline for the service benchmark. It is configured to sync immediately after each change, and not periodically during the benchmark.
  */
 final class KubeProxyBaseline implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(10);
@@ -47,7 +46,9 @@ final class KubeProxyBaseline implements AutoCloseable {
         return NetworkProcesses.of(netns);
     }
 
-    /** Its full load is as long as it says itself, which leaves out its start and its lists. */
+    /**
+     * Starts kube-proxy and measures its startup and its full load. The full load time comes from kube-proxy's own metric, which excludes process startup and the initial API list requests.
+     */
     List<Measurement> start(SyntheticServices crowd) throws IOException {
         crowd.create(lab, known);
         known = crowd.size();
@@ -78,16 +79,19 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
                 List.of(
                         crowd.seconds(
                                 "kubeProxyStart",
-                                "  kube-proxy: from its start to the kernel",
+                                "  kube-proxy: time from process start to installed rules",
                                 (System.nanoTime() - start) / 1e9),
                         crowd.seconds("kubeProxyLoad", "    full load", fullSync()));
         awaitRest();
         return figures;
     }
 
-    /** Seconds; 0 before the first. */
+    /**
+     * Returns the seconds that kube-proxy has spent on full syncs, or 0 before the first sync has finished.
+     */
     private double fullSync() {
-        Await.pass(Duration.ofMillis(200)); // Asking costs it.
+        Await.pass(Duration.ofMillis(200)); // Poll slowly, because serving metrics costs kube-proxy
+                                            // CPU time.
         var said =
                 netns.inside(() -> {
                     try (var metrics =
@@ -104,7 +108,9 @@ conntrack: { maxPerCore: 0, min: 0, tcpEstablishedTimeout: 0s, tcpCloseWaitTimeo
                 .sum();
     }
 
-    /** Seconds from the API server's answer until one pod's new address is in the kernel. */
+    /**
+     * Changes the address of one pod and returns the seconds from the API server's response until the change is in the kernel.
+     */
     double change(SyntheticServices crowd) {
         int service = ++changes * 7_919 % crowd.size();
         var patch =

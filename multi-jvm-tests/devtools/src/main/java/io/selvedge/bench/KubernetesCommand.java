@@ -7,26 +7,25 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code selvedge bench kubernetes}: what a large cluster costs its cloud node, beside the same
- * from a folder.
+ * Implements {@code selvedge bench kubernetes}, which measures the load that a large cluster puts on its cloud node. It compares reading the desired state from Kubernetes with reading it from a directory.
  */
 @Command(
         name = "kubernetes",
         description =
-                "Time and memory for the intent of a large cluster, and for the same from a folder.",
+                "Measure the time and memory needed to process a large cluster," + " read from Kubernetes and from a directory.",
         footer = "  selvedge bench kubernetes --nodes 1000 --rounds 1")
 final class KubernetesCommand extends BenchmarkCommand {
     @Option(
             names = "--nodes",
             paramLabel = "N",
             description =
-                    "Edges that are off, and as many Services of ten pods (default: ${DEFAULT-VALUE}).")
+                    "Number of offline edges to create, and of Services with ten" + " pods each (default: ${DEFAULT-VALUE}).")
     private int nodes = 1_000;
 
     @Option(
             names = "--beside-edges",
             description =
-                    "Have the lab's four edges share the processors while the cloud node starts.")
+                    "Leave the lab's four edges running on the same CPUs while the" + " cloud node starts.")
     private boolean besideEdges;
 
     @Override

@@ -27,11 +27,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The demo's lab, whose cloud node starts and finds a {@link SyntheticNodes} wanted: by a folder,
- * then by a real API server. It is their connector too. Changes count from the start of kubectl.
- *
- * @param besideEdges whether the JVMs of the four real edges run during that start, on the same
- *     processors
+ * Measures how the demo lab's cloud node starts when the desired state contains many {@link SyntheticNodes}, read first from a real API server and then from a directory. The cloud node is also their connector. The latency of a change is measured from the start of kubectl.
+ * @param withEdges whether the JVMs of the four real edges run on the same CPUs during that start
  */
 record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, Progress progress)
         implements Benchmark {
@@ -41,7 +38,7 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
     private static final Duration SETTLING = Duration.ofSeconds(30);
 
     /**
-     * After a member has left, or what five nodes still do about that would count as its joining.
+     * The wait after a member has left the Community, so that the remaining work for its removal is not attributed to its next join.
      */
     private static final Duration APART = Duration.ofSeconds(3);
 
@@ -66,33 +63,33 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
             figures.add(
                     new Measurement(
                             source,
-                            source + ": from the start until all is signed",
+                            source + ": time from startup until all records are signed",
                             Unit.SECONDS,
                             start(build, lab)));
             Await.pass(SETTLING);
             figures.add(
                     new Measurement(
                             source + "Rss",
-                            "  memory of the JVM",
+                            "  JVM memory (RSS)",
                             Unit.BYTES,
                             (double) (lab.process(CLOUD).residentMiB() << 20)));
             if (lab.hasKubernetes()) {
                 figures.addAll(
                         spread(
                                 "node",
-                                "a changed Node, until its edge has the record",
+                                "Node change, until its edge has the record",
                                 NODE_CHANGES,
                                 i -> changeNode(lab, i)));
                 figures.addAll(
                         spread(
                                 "carries",
-                                "a new member, until both ends say carries",
+                                "new Community member, until both tunnel ends are healthy",
                                 COMMUNITY_CHANGES,
                                 _ -> changeCommunity(lab)));
             }
             return figures;
         } catch (IOException failed) {
-            throw new LabException("cannot add to the lab: " + failed, failed);
+            throw new LabException("failed to add the synthetic nodes to the lab: " + failed, failed);
         } finally {
             build.removeLab();
         }
@@ -112,21 +109,23 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
             crowd.write(lab.intentFolder());
         }
         progress.print(
-                "%d nodes and Services are wanted, and the cloud node starts"
+                "added %d nodes and as many Services; starting the cloud node"
                         .formatted(crowd.size()));
         double seconds =
                 seconds(
                         () -> build.lab("start", CLOUD),
                         () -> {
                             Await.pass(
-                                    Duration.ofSeconds(1)); // Asking costs it a look at its filter.
+                                    Duration.ofSeconds(1)); // Poll slowly, because each metrics
+                                                            // request makes the node read its packet
+                                                            // filter.
                             return records(CLOUD) >= all;
                         });
-        progress.print("all is signed after %.0f s".formatted(seconds));
+        progress.print("all records signed after %.0f s".formatted(seconds));
         resting.forEach(edge -> build.lab("start", edge));
         if (!Await.until(
                 PATIENCE, () -> EDGES.stream().allMatch(edge -> records(edge) > crowd.size()))) {
-            throw new LabException("the edges lack Services after " + PATIENCE);
+            throw new LabException("the edges did not receive all Services within " + PATIENCE);
         }
         return seconds;
     }
@@ -139,7 +138,7 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
             var found = RECORDS.matcher(new String(said, StandardCharsets.UTF_8));
             return found.find() ? Long.parseLong(found.group(1)) : 0;
         } catch (IOException ended) {
-            throw new LabException(node + " does not answer: " + ended, ended);
+            throw new LabException("failed to read the metrics of " + node + ": " + ended, ended);
         }
     }
 
@@ -176,7 +175,7 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
 
     private List<Measurement> spread(
             String name, String words, int times, IntToDoubleFunction change) {
-        progress.print("%d times %s".formatted(times, words));
+        progress.print("measuring %d times: %s".formatted(times, words));
         var all = IntStream.range(0, times).mapToDouble(change).sorted().toArray();
         return List.of(
                 new Measurement(name, "  " + words, Unit.SECONDS, all[times / 2]),
@@ -190,7 +189,7 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
     private static double seconds(Runnable cause, BooleanSupplier effect) {
         long start = System.nanoTime();
         cause.run();
-        Await.require(PATIENCE, "a change had no effect within " + PATIENCE, effect);
+        Await.require(PATIENCE, "a change did not take effect within " + PATIENCE, effect);
         return (System.nanoTime() - start) / 1e9;
     }
 }

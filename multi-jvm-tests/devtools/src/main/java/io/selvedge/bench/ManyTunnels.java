@@ -33,9 +33,7 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * A {@link SyntheticNodes} of {@link EmulatedSite}s comes to a connector. The connector is one
- * without the authority, and the other is off: so all that its JVM does and holds is for the
- * tunnels.
+ * Measures how a connector handles tunnels from many {@link SyntheticNodes}, which are emulated by {@link EmulatedSite}s. The measured connector does not run the authority and the other connector is stopped, so the JVM's CPU time and memory are attributable to the tunnels.
  */
 record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progress progress)
         implements Benchmark {
@@ -52,7 +50,7 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
             build.lab("up", "-f", manifests.toString());
             return measure(LabSession.of(Checkout.LAB, progress).open());
         } catch (IOException failed) {
-            throw new LabException("the crowd cannot be played: " + failed, failed);
+            throw new LabException("failed to emulate the edges: " + failed, failed);
         } finally {
             build.removeLab();
         }
@@ -79,7 +77,7 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
             for (var site : sites) {
                 site.begin();
             }
-            progress.print("all stand for the first time after %.0f s".formatted(connect(sites)));
+            progress.print("all tunnels initially established after %.0f s".formatted(connect(sites)));
 
             for (var site : sites) {
                 site.begin();
@@ -88,23 +86,24 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
             var former = daemons(data);
             former.forEach(ProcessHandle::destroyForcibly);
             former.forEach(each ->
-                    each.onExit().join()); // Their lives now count among the JVM's commands.
+                    each.onExit().join()); // The CPU time of the killed daemons is now part of the
+                                           // JVM's child process time.
             var before = jvm.time();
             double seconds = connect(sites);
             return List.of(
                     new Measurement(
                             "again",
-                            crowd.size() + " tunnels stand again after",
+                            "time to re-establish " + crowd.size() + " tunnels",
                             Unit.SECONDS,
                             seconds),
                     new Measurement(
                             "jvm",
-                            "  processor time of the JVM and its commands",
+                            "  CPU time of the JVM and its child processes",
                             Unit.SECONDS,
                             jvm.time().minus(before).toMillis() / 1e3),
                     new Measurement(
                             "daemon",
-                            "  of the IKE daemons",
+                            "  CPU time of the IKE daemons",
                             Unit.SECONDS,
                             daemons(data).stream()
                                             .mapToLong(each ->
@@ -113,7 +112,7 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
                                     / 1e3),
                     new Measurement(
                             "memory",
-                            "kB of the JVM for a tunnel, at its peak",
+                            "peak JVM memory per tunnel, in kB",
                             Unit.PIECES,
                             (jvm.number("VmHWM") - 1_024.0 * empty) / crowd.size()));
         } finally {
@@ -121,9 +120,11 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
         }
     }
 
-    /** What the connector holds, once all are granted. */
+    /**
+     * Waits until the connector has a grant for every synthetic node, and returns the payloads of all its records.
+     */
     private List<Payload> granted(Path data) throws IOException {
-        progress.print(crowd.size() + " nodes are wanted");
+        progress.print("waiting for the grants of " + crowd.size() + " nodes");
         for (long start = System.nanoTime();
                 System.nanoTime() - start < PATIENCE.toNanos();
                 Await.pass(AGAIN.multipliedBy(5))) {
@@ -136,7 +137,7 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
                 return said;
             }
         }
-        throw new LabException("not all are granted after " + PATIENCE);
+        throw new LabException("the connector did not receive all grants within " + PATIENCE);
     }
 
     private static List<NodeGrant> played(List<Payload> said) {
@@ -194,7 +195,9 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
         return sites;
     }
 
-    /** Begins what is missing until all stand; in seconds. */
+    /**
+     * Initiates missing tunnels until all are established, and returns the elapsed seconds.
+     */
     private double connect(List<EmulatedSite> sites) throws IOException {
         long start = System.nanoTime();
         for (; System.nanoTime() - start < PATIENCE.toNanos(); Await.pass(AGAIN)) {
@@ -202,12 +205,12 @@ record ManyTunnels(Path manifests, SyntheticNodes crowd, boolean workers, Progre
             for (var site : sites) {
                 standing += site.connect();
             }
-            progress.print("%d stand".formatted(standing));
+            progress.print("%d tunnels established".formatted(standing));
             if (standing >= crowd.size()) {
                 return (System.nanoTime() - start) / 1e9;
             }
         }
-        throw new LabException("not all stand after " + PATIENCE);
+        throw new LabException("not all tunnels were established within " + PATIENCE);
     }
 
     private static List<ProcessHandle> daemons(Path data) {

@@ -5,22 +5,29 @@ package io.selvedge.bench;
 import java.util.Locale;
 
 /**
- * A measured value.
- *
- * @param name of the quantity, for programs
- * @param words the same for people
+ * One value measured by a benchmark.
+ * @param name the name of the quantity in JSON output
+ * @param words the label of the quantity in human-readable output
  */
 public record Measurement(String name, String words, Unit unit, double value) {
-    /** What is counted. */
+    /**
+     * The unit of a benchmark measurement.
+     */
     public enum Unit {
         BYTES,
         PIECES,
-        /** Of processor time in each second. */
+        /**
+         * Milliseconds of CPU time per second.
+         */
         MILLISECONDS,
         SECONDS,
-        /** That were waited in vain: no time, but a bound of it. */
+        /**
+         * A lower bound in seconds, used when the benchmark timed out before the awaited event.
+         */
         SECONDS_AT_LEAST,
-        /** Pieces in each second. */
+        /**
+         * A count per second.
+         */
         RATE
     }
 
@@ -33,8 +40,7 @@ public record Measurement(String name, String words, Unit unit, double value) {
     }
 
     /**
-     * As programs get it: whole bytes and pieces, and no more digits of all else than mean
-     * something.
+     * Returns the value for JSON output. Bytes and counts are rounded to whole numbers, and other units to three or four decimal places.
      */
     Number rounded() {
         return switch (unit) {

@@ -12,9 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The processes of one network namespace: in a lab, all that a node runs.
- *
- * @param network its name in proc(5), as {@code net:[4026531840]}
+ * The processes in one network namespace. In a lab, these are all the processes of one node.
+ * @param network the namespace's name in proc(5), such as {@code net:[4026531840]}
  */
 record NetworkProcesses(String network) {
     private static final Path PROC = Path.of("/proc");
@@ -34,16 +33,20 @@ record NetworkProcesses(String network) {
             }
             return all;
         } catch (IOException unreadable) {
-            throw new LabException("cannot list " + PROC, unreadable);
+            throw new LabException("failed to list the processes in " + PROC, unreadable);
         }
     }
 
-    /** Processor time of them all, and of their children that have ended. */
+    /**
+     * Returns the total CPU time of the namespace's processes, including their exited child processes.
+     */
     Duration time() {
         return all().stream().map(ProcessFiles::time).reduce(Duration.ZERO, Duration::plus);
     }
 
-    /** System calls that wrote, of them all and of their children that have ended. */
+    /**
+     * Returns the number of write system calls made by the namespace's processes, including their exited child processes.
+     */
     long writes() {
         return all().stream().mapToLong(ProcessFiles::writes).sum();
     }
@@ -52,6 +55,6 @@ record NetworkProcesses(String network) {
         return all().stream()
                 .filter(process -> process.link("exe").endsWith("/java"))
                 .findFirst()
-                .orElseThrow(() -> new LabException("no JVM runs in " + network));
+                .orElseThrow(() -> new LabException("no JVM is running in network namespace " + network));
     }
 }

@@ -12,8 +12,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The transactions of nftables in one network namespace, as the kernel counts them. Listening would
- * make each dearer.
+ * Detects nftables transactions in a network namespace by polling the kernel's generation counter. Subscribing to notifications instead would make each transaction more expensive.
  */
 record NftCommitCounter(Netlink netlink) implements AutoCloseable {
     private static final int INET = 1;
@@ -24,7 +23,9 @@ record NftCommitCounter(Netlink netlink) implements AutoCloseable {
         return new NftCommitCounter(netns.inside(() -> new Netlink(0)));
     }
 
-    /** Seconds from the beginning of a cause until the next one is made, to a hundredth of them. */
+    /**
+     * Runs an action and returns the seconds from its start until the next nftables transaction, with a precision of about 1%.
+     */
     double untilNext(Runnable cause) {
         try {
             int before = netlink.generation();
@@ -35,8 +36,7 @@ record NftCommitCounter(Netlink netlink) implements AutoCloseable {
     }
 
     /**
-     * Likewise, until the table of services has its rules, which come last. Nothing is counted
-     * here: in so long a time a node also writes other tables.
+     * Runs an action and returns the seconds until the service table has its rules, which are installed last. The generation counter is not used here, because the node also writes other tables during such a long operation.
      */
     double untilServing(Runnable cause) {
         try {
@@ -56,7 +56,7 @@ record NftCommitCounter(Netlink netlink) implements AutoCloseable {
         while (!done.holds()) {
             long waited = System.nanoTime() - start;
             if (waited > PATIENCE.toNanos() || Thread.currentThread().isInterrupted()) {
-                throw new LabException("a change has not reached the kernel");
+                throw new LabException("the expected nftables change did not reach the kernel before the" + " wait timed out or was interrupted");
             }
             LockSupport.parkNanos(Math.max(PAUSE_MIN.toNanos(), waited / 100));
         }

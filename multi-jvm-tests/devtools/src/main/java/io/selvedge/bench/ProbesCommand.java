@@ -6,13 +6,15 @@ import io.selvedge.lab.Progress;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code selvedge bench probes}: what it costs to know that a tunnel carries, and what it buys. */
+/**
+ * Implements {@code selvedge bench probes}, which measures the traffic of tunnel health probes and how quickly they detect a failure.
+ */
 @Command(
         name = "probes",
-        description = "Bytes of probes on idle tunnels, and time until one that died is noticed.",
+        description = "Measure the probe traffic on idle tunnels and the time to detect a failed tunnel.",
         footer = "  selvedge bench probes --rounds 1 --times 100")
 final class ProbesCommand extends BenchmarkCommand {
-    @Option(names = "--times", paramLabel = "N", description = "Cuts (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--times", paramLabel = "N", description = "Number of times to cut a path (default: ${DEFAULT-VALUE}).")
     private int times = 10;
 
     @Override

@@ -10,15 +10,18 @@ import java.time.Duration;
 import java.util.stream.Stream;
 
 /**
- * What proc(5) says of a process. One that has ended has spent nothing: its parent has it.
- *
- * @param folder {@code /proc/PID}
+ * Reads the statistics of a process from proc(5). A process that has exited reports zero CPU time and writes, because they are attributed to its parent.
+ * @param folder the directory {@code /proc/PID}
  */
 record ProcessFiles(Path folder) {
-    /** Of a second; Linux tells programs no other, whatever its own tick is. */
+    /**
+     * The clock ticks per second in proc(5). Linux always reports this rate to programs, regardless of its internal tick rate.
+     */
     private static final int TICKS = 100;
 
-    /** The place of utime in stat after the name, which may hold anything but its last bracket. */
+    /**
+     * The index of the utime field in the stat file, counted after the command name. The name can contain any character and ends at the last closing parenthesis.
+     */
     private static final int USER_TIME = 11;
 
     long id() {
@@ -30,7 +33,9 @@ record ProcessFiles(Path folder) {
         return new ProcessFiles(Path.of("/proc/" + pid));
     }
 
-    /** Where a link leads; nowhere when the process has ended. */
+    /**
+     * Returns the target of a symbolic link in the process directory, or an empty string if the process has exited.
+     */
     String link(String name) {
         try {
             return Files.readSymbolicLink(folder.resolve(name)).toString();
@@ -39,7 +44,9 @@ record ProcessFiles(Path folder) {
         }
     }
 
-    /** Processor time, with that of children that have ended. */
+    /**
+     * Returns the CPU time of the process, including its exited child processes.
+     */
     Duration time() {
         try {
             var stat = Files.readString(folder.resolve("stat"));
@@ -52,7 +59,9 @@ record ProcessFiles(Path folder) {
         }
     }
 
-    /** System calls that wrote, with those of children that have ended. */
+    /**
+     * Returns the number of write system calls made by the process, including its exited child processes.
+     */
     long writes() {
         try {
             return number("io", "syscw");
@@ -61,12 +70,14 @@ record ProcessFiles(Path folder) {
         }
     }
 
-    /** A number of its status. */
+    /**
+     * Returns a numeric field from the process's status file.
+     */
     long number(String field) {
         try {
             return number("status", field);
         } catch (IOException ended) {
-            throw new LabException(folder + " has ended while it was measured", ended);
+            throw new LabException("process " + folder + " exited during the measurement", ended);
         }
     }
 
@@ -76,10 +87,12 @@ record ProcessFiles(Path folder) {
                 .map(line -> line.replaceAll("\\D", ""))
                 .mapToLong(Long::parseLong)
                 .findFirst()
-                .orElseThrow(() -> new LabException(folder + "/" + file + " has no " + field));
+                .orElseThrow(() -> new LabException(folder + "/" + file + " does not contain the field " + field));
     }
 
-    /** An amount of memory of its status. */
+    /**
+     * Returns a memory field from the process's status file, converted to bytes.
+     */
     long bytes(String field) {
         return number(field) * 1_024;
     }

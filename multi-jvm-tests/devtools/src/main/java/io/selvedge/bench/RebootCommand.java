@@ -7,19 +7,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code selvedge bench reboot}: how soon the pods of an edge that lost its power are reached
- * again.
+ * Implements {@code selvedge bench reboot}, which measures how soon the pods of an edge are reachable again after a power loss.
  */
 @Command(
         name = "reboot",
-        description = "Time from the start of a rebooted edge until its pods answer.",
+        description = "Measure the time from the start of a rebooted edge until its pods are reachable.",
         footer = "  selvedge bench reboot --against HEAD~1")
 final class RebootCommand extends BenchmarkCommand {
     @Option(
             names = "--busy",
             paramLabel = "N",
             description =
-                    "Processes that do nothing but work, beside it (default: ${DEFAULT-VALUE}).")
+                    "Number of busy-loop processes to run as background CPU load" + " (default: ${DEFAULT-VALUE}).")
     private int busy = 2;
 
     @Override

@@ -6,13 +6,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What the rounds of a benchmark found of one build: in each the same quantities. */
+/**
+ * The results of all benchmark rounds for one build. Every round contains the same quantities in the same order.
+ */
 record Series(String build, List<List<Measurement>> rounds) {
     Series {
         rounds = rounds.stream().map(List::copyOf).toList();
     }
 
-    /** Of each quantity the middle of its values. */
+    /**
+     * Returns the median of each quantity over all rounds.
+     */
     List<Measurement> medians() {
         var first = rounds.getFirst();
         return first.stream().map(figure -> median(first.indexOf(figure))).toList();

@@ -28,8 +28,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A cloud node with a real API server, and two edges. One is rebooted with its pods; the other gets
- * more and more services, and takes turns with its rivals, each in a network of its own.
+ * Benchmarks service load balancing in a lab with a cloud node, a real API server and two edges. One edge is rebooted with its pods. The other edge gets an increasing number of services and is compared with kube-proxy and iptables-restore, each in its own network namespace.
  */
 record ServiceLab(Progress progress) implements Benchmark {
     private static final int PODS = 20;
@@ -39,7 +38,9 @@ record ServiceLab(Progress progress) implements Benchmark {
     private static final int CHANGES_A_TURN = 100;
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    /** The cloud has nodes without a machine, on which the many pods are said to run. */
+    /**
+     * The manifests of cloud Nodes that have no real host, to which the synthetic pods are assigned.
+     */
     private static final String FAR =
             IntStream.range(0, SyntheticServices.PODS)
                     .mapToObj(i ->
@@ -58,12 +59,12 @@ record ServiceLab(Progress progress) implements Benchmark {
             lab.process("cloud1").kill();
             try (var edge = new EdgeUnderTest(lab);
                     var proxy = new KubeProxyBaseline(lab, lab.netns("cloud1-proxy"), programs)) {
-                progress.print("no services yet");
+                progress.print("measuring the edge without services");
                 edge.stop().start();
                 double bare = edge.settledRss();
                 figures.add(
                         new Measurement(
-                                "rss_0", "memory of an edge without them", Unit.BYTES, bare));
+                                "rss_0", "edge memory without services", Unit.BYTES, bare));
                 for (int size : SIZES) {
                     figures.addAll(
                             measure(
@@ -73,18 +74,20 @@ record ServiceLab(Progress progress) implements Benchmark {
                                     proxy,
                                     new IptablesBaseline(lab.netns("cloud1-iptables"))));
                 }
-                progress.print("connections while endpoints change");
+                progress.print("measuring connections while endpoints change");
                 figures.addAll(new ConnectionLoad(lab, edge).measure());
             }
             return figures;
         } catch (IOException | KubernetesPrograms.Unavailable failed) {
-            throw new LabException("cannot measure services: " + failed.getMessage(), failed);
+            throw new LabException("the service benchmark failed: " + failed.getMessage(), failed);
         } finally {
             build.removeLab();
         }
     }
 
-    /** With so many pods on edge2. */
+    /**
+     * Starts the benchmark lab with the given number of pods on edge2.
+     */
     static Lab up(Checkout build, int many, Progress progress) throws IOException {
         var pods =
                 Stream.concat(
@@ -116,11 +119,10 @@ record ServiceLab(Progress progress) implements Benchmark {
     }
 
     /**
-     * P4: from the power until a neighbour's pod reaches each pod, now at another address, by its
-     * own ClusterIP.
+     * Reboots an edge that is cut off from the cloud, which gives its pods new addresses. Measures the time from power-on until a pod on a neighboring edge reaches each of them through its ClusterIP.
      */
     private Measurement reboot(Lab lab) {
-        progress.print("an edge with %d pods is rebooted in a cut".formatted(PODS));
+        progress.print("rebooting an edge with %d pods while the cloud is unreachable".formatted(PODS));
         var calls = new TreeMap<String, ServiceCall>();
         for (int i = 0; i < PODS; i++) {
             var call = new ServiceCall(lab.netns("edge1-a"), "10.96.0." + (100 + i), 80);
@@ -132,7 +134,7 @@ record ServiceLab(Progress progress) implements Benchmark {
                         calls.forEach((pod, call) -> {
                             if (!Await.until(PATIENCE, () -> call.once().equals(pod))) {
                                 throw new LabException(
-                                        pod + " does not answer for " + call.address());
+                                        "pod " + pod + " did not respond at ClusterIP " + call.address() + " before the timeout");
                             }
                         });
         answered.run();
@@ -144,7 +146,7 @@ record ServiceLab(Progress progress) implements Benchmark {
         var figure =
                 new Measurement(
                         "reboot",
-                        "offline reboot with %d pods, until all ClusterIPs are right"
+                        "offline reboot with %d pods, until all ClusterIPs work"
                                 .formatted(PODS),
                         Unit.SECONDS,
                         (System.nanoTime() - start) / 1e9);
@@ -163,16 +165,16 @@ record ServiceLab(Progress progress) implements Benchmark {
             throws IOException {
         boolean contested = CONTESTED.contains(crowd.size());
         var figures = new ArrayList<Measurement>();
-        progress.print("%d services".formatted(crowd.size()));
+        progress.print("measuring %d services".formatted(crowd.size()));
         figures.add(
                 crowd.seconds(
                         "start",
-                        "%d services: from the start of the process to the kernel"
+                        "%d services: time from process start to installed rules"
                                 .formatted(crowd.size()),
                         edge.stop().learn(crowd).start()));
         if (crowd.size() == CONTESTED.getLast()) {
             figures.add(
-                    crowd.figure("moreRss", "  more memory", Unit.BYTES, edge.settledRss() - bare));
+                    crowd.figure("moreRss", "  additional memory", Unit.BYTES, edge.settledRss() - bare));
         }
         figures.add(
                 crowd.seconds(
@@ -191,14 +193,14 @@ record ServiceLab(Progress progress) implements Benchmark {
             }
         }
         edge.confirm();
-        figures.add(crowd.seconds("change", "  one change", ours.quantile(50)));
+        figures.add(crowd.seconds("change", "  single change", ours.quantile(50)));
         figures.add(crowd.seconds("changeP99", "    p99", ours.quantile(99)));
-        figures.add(crowd.seconds("cpu", "    processor time", ours.cpu()));
+        figures.add(crowd.seconds("cpu", "    CPU time", ours.cpu()));
         if (contested) {
             figures.add(
                     crowd.seconds(
-                            "kubeProxyChange", "  kube-proxy: one change", theirs.quantile(50)));
-            figures.add(crowd.seconds("kubeProxyCpu", "    processor time", theirs.cpu()));
+                            "kubeProxyChange", "  kube-proxy: single change", theirs.quantile(50)));
+            figures.add(crowd.seconds("kubeProxyCpu", "    CPU time", theirs.cpu()));
             figures.add(crowd.figure("kubeProxyRss", "    memory", Unit.BYTES, proxy.rss()));
             proxy.stop();
             figures.addAll(iptables.measure(crowd));
@@ -212,7 +214,9 @@ record ServiceLab(Progress progress) implements Benchmark {
         return sorted[sorted.length / 2];
     }
 
-    /** The changes of one contestant, and what all processes of its network spent meanwhile. */
+    /**
+     * Collects the latency of endpoint changes for one implementation, and the CPU time that the processes in its network namespace used for them.
+     */
     private static final class Turns {
         private final List<Double> seconds = new ArrayList<>();
         private Duration spent = Duration.ZERO;

@@ -12,16 +12,17 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code selvedge bench services}: what services cost an edge, and what they cost kube-proxy (Q4,
- * P4). Needs root.
+ * Implements {@code selvedge bench services}, which compares the cost of programming services on an edge with kube-proxy. Requires root.
  */
 @Command(
         name = "services",
         description =
-                "What up to 30,000 services cost an edge, beside kube-proxy and iptables-restore; takes a quarter of an hour.",
+                "Measure an edge with up to 30,000 services, and compare it with" + " kube-proxy and iptables-restore. Takes about 15 minutes.",
         footer = "  selvedge bench services -o json")
 final class ServicesCommand implements Callable<Integer> {
-    /** By its name, what is divided by what. */
+    /**
+     * The ratios to report, each given as its name, its numerator and its denominator.
+     */
     private static final List<List<String>> RATIOS =
             List.of(
                     List.of("kube-proxy-change", "changeP99_10000", "kubeProxyChange_10000"),

@@ -5,10 +5,12 @@ package io.selvedge.bench;
 import io.selvedge.lab.Progress;
 import picocli.CommandLine.Command;
 
-/** {@code selvedge bench start}: how long commands take that have next to nothing to do. */
+/**
+ * Implements {@code selvedge bench start}, which measures the startup time of the CLI using commands that do almost no work.
+ */
 @Command(
         name = "start",
-        description = "Time from calling a command until it has ended, with little to do.",
+        description = "Measure CLI startup time, using commands that do almost no work.",
         footer = "  selvedge bench start --against HEAD~1 --rounds 20")
 final class StartCommand extends BenchmarkCommand {
     @Override

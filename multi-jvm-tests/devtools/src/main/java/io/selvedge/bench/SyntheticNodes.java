@@ -20,27 +20,32 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * So many more edges for the demo's fabric, ten to a site and none with a machine, and as many
- * Services of ten pods.
+ * Generates manifests and keys for additional edges in the demo fabric, ten per site and without real hosts. It also generates one Service with ten pods per edge.
  */
 record SyntheticNodes(int size) {
-    /** As many as have room in half of the demo's cluster CIDR. */
+    /**
+     * The maximum number of synthetic nodes, limited by the pod CIDRs that fit into half of the demo's cluster CIDR.
+     */
     private static final int SIZE_MAX = 2_048;
 
     private static final int TOGETHER = 10;
 
     SyntheticNodes {
         if (size < 1 || size > SIZE_MAX) {
-            throw new IllegalArgumentException("--nodes must be 1 to " + SIZE_MAX);
+            throw new IllegalArgumentException("--nodes must be from 1 to " + SIZE_MAX);
         }
     }
 
-    /** A grant with its roster, and a service, which has none. */
+    /**
+     * Returns the number of records that the authority signs for the synthetic nodes: one grant, one roster and one service record per node.
+     */
     int records() {
         return 3 * size;
     }
 
-    /** A file for each site. */
+    /**
+     * Writes the Node, Service and EndpointSlice manifests into a directory, with one file per site.
+     */
     void write(Path folder) throws IOException {
         for (int i = 0; i < size; i++) {
             Files.writeString(
@@ -51,7 +56,9 @@ record SyntheticNodes(int size) {
         }
     }
 
-    /** Without the Services. */
+    /**
+     * Writes only the Node manifests into a directory, without the Services.
+     */
     void writeNodes(Path folder) throws IOException {
         Files.writeString(
                 folder.resolve("crowd.yaml"),
@@ -103,7 +110,9 @@ record SyntheticNodes(int size) {
         return "10.244.%d.%d".formatted(128 + node / 16, node % 16 * 16 + host);
     }
 
-    /** Gives their IKE keys. */
+    /**
+     * Generates and registers keys for all synthetic nodes, and returns their IKE key pairs.
+     */
     List<IkeKeys> register() throws IOException {
         var config = LabSession.authorityConfig(Checkout.LAB);
         var registrations =

@@ -17,8 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * So many services of three pods, for each contestant in its own words. A pod's life is the number
- * of times that it has moved.
+ * Generates services with three pods each, in the format that each benchmarked implementation needs. A service's generation is the number of times that its first pod has changed address.
  */
 record SyntheticServices(int size) {
     static final int PODS = 3;
@@ -36,7 +35,9 @@ record SyntheticServices(int size) {
         return "10.96.%d.%d".formatted(1 + service / 250, 1 + service % 250);
     }
 
-    /** The first of a service's pods is the one that moves. */
+    /**
+     * Returns the address of a service's pod. Only the address of the first pod depends on the generation.
+     */
     static String address(int service, int pod, int life) {
         int place = service + (pod == 0 ? life : 0);
         return "10.244.%d.%d".formatted(64 * (pod + 1) + place / 250 % 64, 2 + place % 250);
@@ -69,7 +70,9 @@ record SyntheticServices(int size) {
                 .withPods(pods);
     }
 
-    /** Has a lab's API server know all but the first so many. */
+    /**
+     * Creates the services in a lab's API server, except for the first {@code known} services, which already exist.
+     */
     void create(Lab lab, int known) {
         var kubectl = lab.kubectl(List.of("create", "--validate=false", "-f", "-"));
         try (var writers = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -98,7 +101,9 @@ record SyntheticServices(int size) {
                 .formatted(service, clusterIp(service), endpoints(service, 0));
     }
 
-    /** As JSON. */
+    /**
+     * Returns the endpoints of a service as a JSON array for an EndpointSlice.
+     */
     static String endpoints(int service, int life) {
         return IntStream.range(0, PODS)
                 .mapToObj(pod ->

@@ -19,8 +19,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One stream of TCP between two pods, in turns with Selvedge on both hosts, and with nothing of it
- * but the tunnel: its processes stopped, and no rule of nftables, so that no connection is tracked.
+ * Measures the throughput of one TCP stream between two pods, alternately with Selvedge running and with only the strongSwan tunnel. For the second case, the node agents are suspended and all nftables rules are removed, which disables connection tracking.
  */
 record Throughput(Path manifests, Progress progress) implements Benchmark {
     private static final List<String> ENDS = List.of("edge4", "cloud1");
@@ -29,7 +28,8 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
     private static final int TURNS = 21;
 
     /**
-     * @param cost seconds of processor time that the edge's IKE daemon took for a gigabyte
+     * The result of one iperf3 transfer.
+     * @param cost the CPU seconds that the edge's IKE daemon used per gigabyte
      */
     private record Run(double bytesPerSecond, double cost) {}
 
@@ -39,7 +39,7 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
             build.lab("up", "-f", manifests.toString());
             return measure(LabSession.of(Checkout.LAB, progress).open());
         } catch (IOException failed) {
-            throw new LabException("nothing was measured: " + failed, failed);
+            throw new LabException("the throughput benchmark failed: " + failed, failed);
         } finally {
             build.removeLab();
         }
@@ -54,28 +54,28 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
             var ours = run(lab);
             var bare = bare(lab);
             progress.print(
-                    "%.0f MB/s, bare %.0f"
+                    "Selvedge %.0f MB/s, plain strongSwan %.0f MB/s"
                             .formatted(ours.bytesPerSecond() / 1e6, bare.bytesPerSecond() / 1e6));
             turns.add(
                     List.of(
                             new Measurement(
                                     "selvedge",
-                                    "through an edge, in a second",
+                                    "throughput per second with Selvedge",
                                     Unit.BYTES,
                                     ours.bytesPerSecond()),
                             new Measurement(
                                     "bare",
-                                    "through bare strongSwan",
+                                    "throughput per second with plain strongSwan",
                                     Unit.BYTES,
                                     bare.bytesPerSecond()),
                             new Measurement(
                                     "percent",
-                                    "  the former, in percent of that",
+                                    "  Selvedge as a percentage of plain strongSwan",
                                     Unit.PIECES,
                                     100 * ours.bytesPerSecond() / bare.bytesPerSecond()),
                             new Measurement(
                                     "cost",
-                                    "the edge's IKE daemon, for a gigabyte",
+                                    "CPU time of the edge's IKE daemon per gigabyte",
                                     Unit.SECONDS,
                                     ours.cost())));
         }
@@ -93,15 +93,15 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
         signal(lab, "-CONT");
         Await.require(
                 PATIENCE,
-                "the filters do not come back",
+                "the node agents did not restore their nftables rules before the timeout",
                 () ->
                         ENDS.stream()
                                 .map(end -> lab.netns(end).must("nft", "list tables"))
                                 .allMatch(tables -> tables.contains("inet selvedge\n")));
         Await.pass(
                 Duration.ofSeconds(
-                        5)); // What else was flushed is made in this time, and is no part of a
-        // transfer.
+                        5)); // Let the node agents restore the other flushed tables before the next
+                             // transfer starts.
         return run;
     }
 
@@ -116,7 +116,9 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
                 .strip();
     }
 
-    /** What is measured follows a transfer that is not. */
+    /**
+     * Runs a warm-up transfer, then runs and returns the measured transfer.
+     */
     private static Run run(Lab lab) throws IOException {
         var _ = transfer(lab);
         return transfer(lab);
@@ -136,6 +138,6 @@ record Throughput(Path manifests, Progress progress) implements Benchmark {
                     bytes.doubleValue() / seconds.doubleValue(),
                     (double) daemon.time().minus(before).toNanos() / bytes.doubleValue());
         }
-        throw new IOException("iperf3 says " + said);
+        throw new IOException("unexpected iperf3 output: " + said);
     }
 }

@@ -5,11 +5,13 @@ package io.selvedge.bench;
 import io.selvedge.lab.Progress;
 import picocli.CommandLine.Command;
 
-/** {@code selvedge bench throughput}: what Selvedge takes away of what its tunnels can carry. */
+/**
+ * Implements {@code selvedge bench throughput}, which measures how much Selvedge reduces tunnel throughput compared with plain strongSwan.
+ */
 @Command(
         name = "throughput",
         description =
-                "TCP from an edge's pod to the cloud, beside bare strongSwan on the same path.",
+                "Measure TCP throughput from an edge pod to the cloud, and compare" + " it with plain strongSwan on the same path.",
         footer = "  selvedge bench throughput --rounds 1")
 final class ThroughputCommand extends BenchmarkCommand {
     @Override

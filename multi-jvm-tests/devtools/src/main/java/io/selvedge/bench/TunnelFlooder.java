@@ -21,7 +21,9 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 
-/** A {@link Flooder} of what makes and watches tunnels, in the place of its node's JVM. */
+/**
+ * Creates the {@link Flooder} senders that flood a connector with IKE, STUN and ICMP traffic. They run in place of the hostile node's own JVM.
+ */
 final class TunnelFlooder {
     private static final Duration PATIENCE = Duration.ofSeconds(15);
     private static final int POINT_SIZE = 64;
@@ -45,12 +47,13 @@ final class TunnelFlooder {
                         .filter(each -> each.getKey().contains(connector.name().toString()))
                         .findFirst()
                         .orElseThrow(() ->
-                                new IOException("no tunnel is planned to " + connector.name()));
+                                new IOException("the IKE daemon has no connection configured for " + connector.name()));
         connection = found.getKey();
         planned = found.getValue();
         if (daemon.stream("list-sas", "list-sa", named().build()).stream()
                 .allMatch(each -> "DELETING".equals(each.section(connection).text("state")))) {
-            initiate(); // The former flood was killed between two tunnels.
+            initiate(); // The previous flood was killed after deleting the tunnel and before
+                        // re-creating it.
         }
         standingAfter(0);
     }
@@ -63,11 +66,13 @@ final class TunnelFlooder {
             case INIT -> datagrams(500, 0, init());
             case REKEY -> _ -> rekey();
             case TUNNEL -> _ -> again();
-            default -> throw new IllegalArgumentException(kind + " is not of tunnels");
+            default -> throw new IllegalArgumentException(kind + " is not a tunnel message kind");
         };
     }
 
-    /** fping keeps the rate, and has a line for each. */
+    /**
+     * Returns a sender that floods with ICMP echo requests. The fping process controls the rate and prints one line per request.
+     */
     private Flooder.Sender echoes(int rate) throws IOException {
         var fping =
                 ChildProcess.start(
@@ -81,13 +86,13 @@ final class TunnelFlooder {
                                 connector.fabricAddress().toString()));
         return _ -> {
             if (fping.readLine() == null) {
-                throw new IOException("fping has ended");
+                throw new IOException("fping exited unexpectedly");
             }
         };
     }
 
     /**
-     * A first message as the node's daemon sends it: header, proposal, key, nonce (RFC 7296, 1.2).
+     * Returns an IKE_SA_INIT request in hex, as the node's IKE daemon would send it: header, proposal, key exchange and nonce (RFC 7296, section 1.2).
      */
     private static String init() {
         var key = IkeKeys.generate(new SecureRandom()).ikeKey().spki().toArray();
@@ -101,7 +106,8 @@ final class TunnelFlooder {
     }
 
     /**
-     * @param idAt where eight bytes make each a new one
+     * Returns a sender that repeats a UDP datagram, given in hex, with a new random ID each time.
+     * @param idAt the offset of the eight-byte ID in the datagram
      */
     private Flooder.Sender datagrams(int port, int idAt, String hex) throws IOException {
         var message = ByteBuffer.wrap(HexFormat.of().parseHex(hex.replace(" ", "")));
@@ -112,7 +118,9 @@ final class TunnelFlooder {
                         message.rewind().putLong(idAt, ThreadLocalRandom.current().nextLong()), to);
     }
 
-    /** Of the IKE SA. This and the next go one after the other, and so slower than the rate. */
+    /**
+     * Rekeys the IKE SA and waits for the new SA. Rekeys and reconnects run sequentially, so the actual rate is lower than the requested rate.
+     */
     private void rekey() throws IOException {
         long former = standingAfter(0);
         daemon.call("rekey", Message.builder().put("ike-id", Long.toString(former)).build());
@@ -131,7 +139,7 @@ final class TunnelFlooder {
             }
             LockSupport.parkNanos(Duration.ofMillis(2).toNanos());
         }
-        throw new IOException(connector.name() + " answers no more");
+        throw new IOException("timed out waiting for an established IKE SA with " + connector.name());
     }
 
     private void again() throws IOException {

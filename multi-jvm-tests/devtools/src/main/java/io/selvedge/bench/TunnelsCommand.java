@@ -7,22 +7,21 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code selvedge bench tunnels}: how soon a connector has all its tunnels again, and at what cost
- * (Q3).
+ * Implements {@code selvedge bench tunnels}, which measures how soon a connector re-establishes all its tunnels, and the CPU time and memory that this takes.
  */
 @Command(
         name = "tunnels",
         description =
-                "Time until a connector whose IKE daemon was killed has all its tunnels again.",
+                "Measure how soon a connector re-establishes all tunnels after its" + " IKE daemon is killed.",
         footer = "  selvedge bench tunnels --rounds 1 --nodes 2000")
 final class TunnelsCommand extends BenchmarkCommand {
     @Option(
             names = "--nodes",
             paramLabel = "N",
-            description = "Edges, all behind one address (default: ${DEFAULT-VALUE}).")
+            description = "Number of emulated edges (default: ${DEFAULT-VALUE}).")
     private int nodes = 2_000;
 
-    @Option(names = "--one-daemon", description = "Without the Fabric's connectorWorkers.")
+    @Option(names = "--one-daemon", description = "Use a single IKE daemon instead of enabling connectorWorkers in the Fabric.")
     private boolean oneDaemon;
 
     @Override

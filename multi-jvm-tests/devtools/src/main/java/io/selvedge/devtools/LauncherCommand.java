@@ -13,8 +13,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * What the launcher of a checkout hands to Maven: this side of it has the help, and completion
- * knows it.
+ * A placeholder for a command that the {@code ./selvedge} launcher script of a source checkout runs through Maven. It exists only to provide help text and shell completion.
  */
 abstract sealed class LauncherCommand implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -23,24 +22,28 @@ abstract sealed class LauncherCommand implements Runnable {
     public void run() {
         throw new CommandException(
                 ExitCode.USAGE,
-                "only the launcher of a checkout can do this: ./%s"
+                "this command works only in a source checkout; run it there as: ./%s"
                         .formatted(spec.qualifiedName()));
     }
 
-    /** {@code selvedge build}. */
+    /**
+     * Declares the help for {@code selvedge build}.
+     */
     @Command(
             name = "build",
             description =
-                    "Build this checkout and all class archives now, instead of on first use.",
+                    "Build the source checkout and its JVM class archives now" + " instead of on first use.",
             footer = "  selvedge build")
     static final class BuildCheckout extends LauncherCommand {}
 
-    /** {@code selvedge test}. */
+    /**
+     * Declares the help and options for {@code selvedge test}.
+     */
     @Command(
             name = "test",
             description = {
-                "Compile with all static checks and run the default level of tests.",
-                "Needs root. TESTING.md describes the levels and the groups."
+                "Compile with all static checks and run the default set of tests.",
+                "Requires root. See TESTING.md for the test levels and groups."
             },
             footer = {
                 "  selvedge test",
@@ -48,9 +51,9 @@ abstract sealed class LauncherCommand implements Runnable {
                 "  selvedge test --only kernel",
                 "  selvedge test --only ViewProperties --seed 42"
             })
-    @SuppressWarnings("UnusedVariable") // help and completion look at them
+    @SuppressWarnings("UnusedVariable") // read by help and shell completion
     static final class RunTests extends LauncherCommand {
-        @Option(names = "--full", description = "Run every group, with a fresh seed.")
+        @Option(names = "--full", description = "Run all test groups with a new random seed.")
         private boolean full;
 
         @Option(
@@ -64,7 +67,7 @@ abstract sealed class LauncherCommand implements Runnable {
         @Option(
                 names = "--seed",
                 paramLabel = "N",
-                description = "Draw random cases from this seed, to replay a failure.")
+                description = "Random seed for generated test cases. Use it to reproduce a failure.")
         private int seed;
 
         @Option(
@@ -79,74 +82,82 @@ abstract sealed class LauncherCommand implements Runnable {
         private Map<String, String> properties = Map.of();
     }
 
-    /** {@code selvedge images}. */
+    /**
+     * Declares the help and options for {@code selvedge images}.
+     */
     @Command(
             name = "images",
             description = {
-                "Build the images as OCI archives in target/images, each with its SBOM. It needs no daemon and no",
-                "registry, and takes Debian's packages from this machine's mirror, once."
+                "Build the container images as OCI archives in target/images, each" + " with an SBOM.",
+                "No container daemon or registry is required. Debian packages are" + " downloaded once, from this host's mirror."
             },
             footer = {"  selvedge images", "  selvedge images --arch amd64"})
-    @SuppressWarnings("UnusedVariable") // help and completion look at them
+    @SuppressWarnings("UnusedVariable") // read by help and shell completion
     static final class BuildImages extends LauncherCommand {
         @Option(
                 names = "--arch",
                 paramLabel = "ARCHITECTURE",
-                description = "amd64 or arm64; both without it.")
+                description = "Architecture to build for: amd64 or arm64 (default: both).")
         private List<String> architectures = List.of();
 
-        @Option(names = "--update", description = "Ask Debian for newer packages.")
+        @Option(names = "--update", description = "Check the Debian mirror for newer packages.")
         private boolean update;
 
         @Option(
                 names = "--no-archive",
                 description =
-                        "Without class archives: nodes start slower, and two builds have one digest.")
+                        "Omit the JVM class archives. The build becomes" + " reproducible, but nodes start more slowly.")
         private boolean plain;
     }
 
-    /** {@code selvedge package}. */
+    /**
+     * Declares the help for {@code selvedge package}.
+     */
     @Command(
             name = "package",
             description =
-                    "Build the Debian package, for this machine's architecture, in target/package.",
+                    "Build the Debian package for this host's architecture in" + " target/package.",
             footer = "  selvedge package")
     static final class BuildPackage extends LauncherCommand {}
 
-    /** {@code selvedge fuzz}. */
+    /**
+     * Declares the help and parameters for {@code selvedge fuzz}.
+     */
     @Command(
             name = "fuzz",
-            description = "Search for inputs from outside that are neither taken nor refused.",
+            description = "Fuzz the parsers of external input to find inputs that they do not" + " handle cleanly.",
             footer = {"  selvedge fuzz", "  selvedge fuzz 600 'VICI|BACKUP'"})
     static final class RunFuzz extends LauncherCommand {
         @Parameters(
                 index = "0",
                 arity = "0..1",
                 paramLabel = "SECONDS",
-                description = "How long, for each door (default: 60).")
-        @SuppressWarnings("UnusedVariable") // help and completion look at it
+                description = "How long to fuzz each target, in seconds (default: 60).")
+        @SuppressWarnings("UnusedVariable") // read by help and shell completion
         private int seconds = 60;
 
         @Parameters(
                 index = "1",
                 arity = "0..1",
-                paramLabel = "DOOR",
-                description = "A regular expression of doors' names (default: all of them).")
-        @SuppressWarnings("UnusedVariable") // help and completion look at it
+                paramLabel = "TARGET",
+                description = "Regular expression that selects fuzz targets by name (default: all).")
+        @SuppressWarnings("UnusedVariable") // read by help and shell completion
         private String door = ".*";
     }
 
-    /** {@code selvedge mutations}. */
+    /**
+     * Declares the help and parameters for {@code selvedge mutations}.
+     */
     @Command(
             name = "mutations",
-            description = "Break the core on purpose, and see that tests notice.",
+            description = "Run mutation tests: inject bugs into the core code and check that the" + " tests detect them.",
             footer = {"  selvedge mutations", "  selvedge mutations 'Roster.*'"})
     static final class RunMutations extends LauncherCommand {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "PATTERN",
-                description = "A regular expression in the mutants' names (default: all of them).")
-        @SuppressWarnings("UnusedVariable") // help and completion look at it
+                description = "Regular expression that selects mutants by name (default: all).")
+        @SuppressWarnings("UnusedVariable") // read by help and shell completion
         private String pattern = ".*";
     }
 }

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** On a repository of git's own making whose launcher says what it was called with. */
+/**
+ * Tests {@link Checkout} on a real Git repository whose launcher script prints its arguments.
+ */
 class CheckoutTest {
     @TempDir private Path folder;
 

@@ -13,7 +13,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 
-/** What is read of a lab's nodes, read of this very process. */
+/**
+ * Tests the resource measurements for lab nodes by applying them to the test's own process.
+ */
 class EdgeFootprintTest {
     private static final ProcessFiles SELF =
             new ProcessFiles(Path.of("/proc", Long.toString(ProcessHandle.current().pid())));

@@ -15,7 +15,9 @@ import java.util.zip.ZipEntry;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a JVM can load is weighed, also where one jar names the others. */
+/**
+ * Tests measuring the size of a class path, including jars referenced by a jar's manifest.
+ */
 class JarsTest {
     @TempDir private Path folder = Path.of("");
 

@@ -19,7 +19,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What {@code docs/commands.md} promises to programs is so. */
+/**
+ * Checks the exit codes and JSON schemas documented in {@code docs/commands.md} against the CLI.
+ */
 class CommandsPageTest {
     static {
         DevTools.install();

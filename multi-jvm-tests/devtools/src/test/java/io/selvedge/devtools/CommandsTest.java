@@ -26,7 +26,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Every command explains itself, and its examples are true. */
+/**
+ * Checks that every command has help text, and that the examples in the help text can be parsed.
+ */
 class CommandsTest {
     static {
         DevTools.install();
@@ -34,7 +36,9 @@ class CommandsTest {
 
     private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
 
-    /** Of a checkout, and of a node's host. */
+    /**
+     * Returns the names of all commands, both of the full CLI and of the CLI installed on nodes.
+     */
     static Stream<String> commands() {
         return Stream.of(Selvedge.commandLine(), NodeMain.commandLine(NamedCommands.NONE))
                 .flatMap(CommandsTest::withSubcommands)
@@ -77,7 +81,9 @@ class CommandsTest {
         }
     }
 
-    /** The launcher prints these files when there is no build that it could ask. */
+    /**
+     * The launcher script prints these files when the project has not been built yet.
+     */
     @ParameterizedTest
     @CsvSource({"selvedge, selvedge.txt", "selvedge test, test.txt"})
     void storedHelpEqualsTheProgramsHelp(String command, String name) {
@@ -146,7 +152,9 @@ class CommandsTest {
         return line.getCommandSpec();
     }
 
-    /** Lines that begin with the program; one that ends with a backslash goes on. */
+    /**
+     * Returns the example command lines in the help footer, with backslash continuations joined.
+     */
     private static List<String> examples(CommandSpec command) {
         var text = String.join("\n", command.usageMessage().footer()).replace("%%", "%");
         return text.replaceAll("\\\\\n *", "")

@@ -18,17 +18,21 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A real bash completes with the script. */
+/**
+ * Tests the generated completion script in a real bash.
+ */
 class CompletionCommandTest {
     static {
         DevTools.install();
     }
 
-    /** Asks as bash does when somebody types the arguments and a tab. */
+    /**
+     * A script that calls the completion function as bash does when the user presses Tab.
+     */
     private static final String TAB =
             """
             source "$0"
-            compopt() { :; } # which bash has only for real tabs
+            compopt() { :; } # bash allows compopt only during interactive completion
             COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE="$*" COMP_POINT=${#COMP_LINE}
             [[ $(complete -p selvedge) =~ -F\\ ([^ ]+) ]] && "${BASH_REMATCH[1]}"
             printf '%s\\n' "${COMPREPLY[@]}"

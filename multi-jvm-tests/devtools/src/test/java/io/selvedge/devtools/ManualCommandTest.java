@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** O2: every command has a man page. */
+/**
+ * Checks that every command has a man page.
+ */
 class ManualCommandTest {
     static {
         DevTools.install();

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is read without picocli ends as it does with it (R3). */
+/**
+ * Checks that commands parsed on the fast path, without picocli, behave as they do with picocli.
+ */
 class PlainQuestionTest {
     static {
         DevTools.install();
@@ -89,10 +91,11 @@ class PlainQuestionTest {
 
             assertThat(plainly)
                     .usingRecursiveComparison()
-                    .ignoringFields("asked")
+                    .ignoringFields("requests")
                     .isEqualTo(byPicocli);
             assertThat(plainly.out() + plainly.err()).isNotEmpty();
-            if (answer.equals(BROKEN)) { // A refusal does not wait for what was asked beside it.
+            if (answer.equals(BROKEN)) { // An error may end the command before a concurrent request
+                                         // arrives.
                 assertThat(plainly.asked()).isEqualTo(byPicocli.asked());
             }
         }

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the pages for engineers name is there: types, packages, modules and linked files. */
+/**
+ * Checks that the types, packages and files referenced by the developer documentation exist.
+ */
 class ArchitecturePageTest {
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
     private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)#]+)");
@@ -54,7 +56,7 @@ class ArchitecturePageTest {
                 .map(link -> link.group(1))
                 .filter(link -> Files.notExists(parent(file).resolve(link)))
                 .forEach(missing::add);
-        assertThat(missing).as("named in %s and nowhere in the tree", page).isEmpty();
+        assertThat(missing).as("referenced in %s but missing from the source tree", page).isEmpty();
     }
 
     private static boolean isThere(String code) {

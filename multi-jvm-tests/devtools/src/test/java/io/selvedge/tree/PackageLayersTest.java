@@ -18,7 +18,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Packages of all modules know what {@code layers.txt} allows them, and so there are no circles.
+ * Checks that packages have only the dependencies that {@code layers.txt} allows, which rules out cycles.
  */
 class PackageLayersTest {
     private static final String OURS = "io.selvedge.";
@@ -30,7 +30,7 @@ class PackageLayersTest {
     void eachPackageMayKnowOnlyThoseBeforeIt() {
         var before = new TreeSet<>(Set.of(AKKA));
         layers.forEach((layer, known) -> {
-            assertThat(before).as("known to %s", layer).containsAll(known);
+            assertThat(before).as("dependencies of %s", layer).containsAll(known);
             before.add(layer);
         });
     }
@@ -53,7 +53,7 @@ class PackageLayersTest {
                     .map(target -> layer(target))
                     .filter(target -> !target.equals(layer))
                     .filter(target -> !layers.getOrDefault(layer, Set.of()).contains(target))
-                    .forEach(target -> violations.add(type.getName() + " knows " + target));
+                    .forEach(target -> violations.add(type.getName() + " depends on " + target));
         }
         assertThat(violations).isEmpty();
         assertThat(layers.keySet()).containsAll(found);
@@ -64,7 +64,9 @@ class PackageLayersTest {
         return name.startsWith(OURS) || name.startsWith("akka.") || name.startsWith("scala.");
     }
 
-    /** What protobuf makes belongs to the package that has it made. */
+    /**
+     * Returns the layer of a class. Generated protobuf classes belong to the parent package.
+     */
     private static String layer(JavaClass type) {
         var name = type.getBaseComponentType().getPackageName();
         return name.startsWith(OURS)

@@ -13,7 +13,9 @@ import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
-/** Checks that jqwik finds the test kit's hook, without which every run would try other cases. */
+/**
+ * Checks that jqwik finds the test kit's seed hook. Without the hook, every run would generate different cases.
+ */
 class SeededRunProperties {
     @Property(tries = 5)
     @AddLifecycleHook(ExpectsTheSeedOfTheRun.class)

@@ -9,14 +9,20 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The files of this checkout that are sources. */
+/**
+ * Lists the Java source files of this checkout.
+ */
 final class SourceTree {
-    /** Tests run in the folder of their module. */
+    /**
+     * The root of the checkout, resolved from the module directory in which tests run.
+     */
     static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 
     private SourceTree() {}
 
-    /** All Java files of all modules, tests too, but for those that only describe a package. */
+    /**
+     * Returns the main and test Java files of all modules, except {@code package-info.java}.
+     */
     static List<Path> types() {
         try (var files = Files.walk(ROOT)) {
             return files.filter(SourceTree::isType).sorted().toList();

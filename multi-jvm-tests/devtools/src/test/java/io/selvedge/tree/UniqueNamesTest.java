@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** One name for one idea: who reads a name need not ask which. */
+/**
+ * Checks that top-level type names are unique across all modules, so that a simple name is never ambiguous.
+ */
 class UniqueNamesTest {
     @Test
     void noTwoTypesOfTheTreeShareAName() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** What holds for the tree as a whole: its layers, its names, and the pages that speak of them. */
+/**
+ * Tests of the whole source tree: package layering, type names, and the documentation that refers to them.
+ */
 @NullMarked
 package io.selvedge.tree;
 

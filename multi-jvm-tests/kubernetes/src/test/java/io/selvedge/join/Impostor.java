@@ -8,7 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 
-/** A machine that asks for a name of its own choosing, whatever its token says. */
+/**
+ * A join client that requests a node name of its own choice, regardless of the name in its token.
+ */
 public final class Impostor {
     private Impostor() {}
 

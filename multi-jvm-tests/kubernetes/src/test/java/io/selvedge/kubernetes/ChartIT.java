@@ -24,11 +24,13 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * O5, K4: the chart under the real Helm 3 and 4, on a control plane of its own that has no kubelet.
+ * Tests the Helm chart with the real Helm 3 and Helm 4, on a dedicated control plane without kubelets.
  */
 @Tag("kubernetes")
 class ChartIT {
-    /** Says whether there can be any. */
+    /**
+     * Only checks that a control plane can run on this host. The tests start their own.
+     */
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
     private static final String CHART = Deployment.DEPLOY.toString();
@@ -80,7 +82,7 @@ class ChartIT {
                                 "Pods {\"enable-dns\":\"%1$s\",\"enable-proxy\":\"%1$s\"}"
                                         .formatted(framework.equals("kubeedge")));
             }
-            assertThat(hash(cluster)).as("edges alone are rolled").isEqualTo(first);
+            assertThat(hash(cluster)).as("the upgrade restarts only edge pods").isEqualTo(first);
             must(
                     program,
                     "upgrade",

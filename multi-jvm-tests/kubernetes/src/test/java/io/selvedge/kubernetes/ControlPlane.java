@@ -24,15 +24,16 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A Kubernetes control plane of its own on loopback: etcd, API server, controller manager and
- * scheduler, with RBAC, bound tokens and nobody anonymous. It has no nodes but those that tests
- * declare. It ends with {@link #close}, and with this process. Not thread-safe.
+ * A private Kubernetes control plane on the loopback interface: etcd, API server, controller manager and scheduler. RBAC and bound tokens are enabled, and anonymous access is disabled. The only Nodes are those that tests create.
+ * <p>The processes exit on {@link #close} or when this JVM exits. Not thread-safe.
  */
 public final class ControlPlane implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final String STORE = ControlPlaneCommands.STORE;
 
-    /** Tests run in the folder of their module. */
+    /**
+     * The repository root, relative to the module directory in which tests run.
+     */
     private static final Path CHECKOUT = Path.of("../..");
 
     private final ControlPlaneCommands commands;
@@ -49,7 +50,9 @@ public final class ControlPlane implements AutoCloseable {
         this.apiServer = start(commands.apiServer());
     }
 
-    /** Starts one and waits until it serves, about five seconds once its programs are there. */
+    /**
+     * Starts a control plane and waits until it is ready. This takes about five seconds once the binaries are installed.
+     */
     static ControlPlane start() throws IOException, KubernetesPrograms.Unavailable {
         var programs = KubernetesPrograms.find(CHECKOUT);
         var folder = Files.createTempDirectory("selvedge-kubernetes");
@@ -68,43 +71,59 @@ public final class ControlPlane implements AutoCloseable {
         }
     }
 
-    /** Its port, keys and certificates. */
+    /**
+     * Returns the directory with the cluster's keys and certificates, which also provides the port of the API server.
+     */
     ClusterFolder folder() {
         return cluster;
     }
 
-    /** The kubeconfig of one who may do everything. */
+    /**
+     * Returns the kubeconfig of the cluster administrator.
+     */
     public Path kubeconfig() {
         return cluster.kubeconfig(ClusterFolder.ADMIN);
     }
 
-    /** The kubeconfig of a service account, with a token that is bound to it and ends. */
+    /**
+     * Returns a kubeconfig for a service account, with a bound token that expires.
+     */
     public Path kubeconfigOf(String namespace, String serviceAccount) throws IOException {
         var token = kubectl("create", "token", serviceAccount, "--namespace", namespace).strip();
         return cluster.writeBearer(namespace + "-" + serviceAccount, token);
     }
 
-    /** What kubectl answers one who may do everything; an {@link IOException} when it refuses. */
+    /**
+     * Runs kubectl as the cluster administrator and returns its output. Throws {@link IOException} if kubectl fails.
+     */
     public String kubectl(String... arguments) throws IOException {
         return run("", arguments);
     }
 
-    /** Applies manifests as people do. */
+    /**
+     * Applies manifests with {@code kubectl apply}.
+     */
     public String apply(String manifests) throws IOException {
         return run(manifests, "apply", "-f", "-");
     }
 
-    /** The same, and nothing is stored. */
+    /**
+     * Applies manifests as a server-side dry run, so that nothing is stored.
+     */
     public String rehearse(String manifests) throws IOException {
         return run(manifests, "apply", "--dry-run=server", "-f", "-");
     }
 
-    /** What service accounts of the namespace selvedge asked, each request as a line of JSON. */
+    /**
+     * Returns the audit log of the requests made by service accounts in the {@code selvedge} namespace, one JSON line per request.
+     */
     public List<String> audited() throws IOException {
         return Files.readAllLines(cluster.path(ControlPlaneCommands.AUDIT_LOG));
     }
 
-    /** Has the API server stand still: its connections stay, and nothing answers. */
+    /**
+     * Suspends the API server. Its connections stay open, but requests get no response.
+     */
     public void freeze() {
         apiServer.freeze();
     }
@@ -113,18 +132,24 @@ public final class ControlPlane implements AutoCloseable {
         apiServer.thaw();
     }
 
-    /** Kills the API server; what was written stays. */
+    /**
+     * Kills the API server. The data in etcd is kept.
+     */
     public void kill() {
         apiServer.close();
     }
 
-    /** Starts the API server again where it was, and waits until it serves. */
+    /**
+     * Restarts the API server on the same port and waits until it is ready.
+     */
     public void startAgain() throws IOException {
         apiServer = start(commands.apiServer());
         awaitReady();
     }
 
-    /** Has etcd forget all versions before the newest. */
+    /**
+     * Compacts etcd, which discards all revisions before the latest.
+     */
     public void compact() throws IOException, InterruptedException {
         var list = new ObjectMapper().readTree(kubectl("get", "--raw", "/api/v1/nodes?limit=1"));
         var request =
@@ -146,8 +171,7 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     /**
-     * Starts all anew with another CA, and other certificates and keys: no kubeconfig of before is
-     * good any more.
+     * Restarts the Kubernetes components with a new CA, new certificates and new keys. All earlier kubeconfigs become invalid.
      */
     public void renew() throws IOException {
         others.forEach(ServerProcess::close);
@@ -163,7 +187,9 @@ public final class ControlPlane implements AutoCloseable {
         others.add(start(commands.scheduler()));
     }
 
-    /** Keeps what the cluster knows now, for {@link #restore}. */
+    /**
+     * Copies the current etcd data for {@link #restore}, and returns the path of the copy.
+     */
     public Path backup() throws IOException {
         var backup = cluster.path("backup" + ++backups);
         etcd.freeze();
@@ -172,7 +198,9 @@ public final class ControlPlane implements AutoCloseable {
         return backup;
     }
 
-    /** Has the cluster know what it knew at a backup, and no more. */
+    /**
+     * Replaces the etcd data with a backup, discarding all later changes.
+     */
     public void restore(Path backup) throws IOException {
         apiServer.close();
         etcd.close();
@@ -226,12 +254,12 @@ public final class ControlPlane implements AutoCloseable {
             } catch (IOException notYet) {
                 if (System.nanoTime() > deadline) {
                     throw new IOException(
-                            "no Kubernetes after %s: %s%n%s"
+                            "Kubernetes is not ready after %s: %s%n%s"
                                     .formatted(
                                             PATIENCE, notYet.getMessage(), apiServer.lastWords()),
                             notYet);
                 }
-                // A poll: it has no signal to wait for.
+                // Poll, because the API server offers no readiness signal to wait for.
                 LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
             }
         }
@@ -251,7 +279,7 @@ public final class ControlPlane implements AutoCloseable {
             return said;
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while kubectl ran", stopped);
+            throw new IOException("interrupted while waiting for kubectl", stopped);
         }
     }
 

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Our kinds and FabEdge's, as a real API server takes them from kubectl. */
+/**
+ * Tests how a real API server validates the custom resources of Selvedge and FabEdge when they are applied with kubectl.
+ */
 @Tag("kubernetes")
 class CustomResourcesIT {
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
@@ -126,8 +128,7 @@ class CustomResourcesIT {
     }
 
     /**
-     * A policy hears of objects a moment after they were made, and of new kinds within half a
-     * minute.
+     * Waits until a dry run of the manifests is rejected. An admission policy sees new objects after a short delay, and new kinds within 30 seconds.
      */
     private static void awaitRefusal(String manifests, String why) {
         await().atMost(Duration.ofMinutes(1))
@@ -160,7 +161,7 @@ class CustomResourcesIT {
                 ---
                 apiVersion: fabedge.io/v1alpha1
                 kind: Community
-                metadata: { name: nobody-yet }
+                metadata: { name: no-members }
                 ---
                 apiVersion: fabedge.io/v1alpha1
                 kind: Cluster

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** What {@code deploy/} brings into a cluster, and what it may find there. */
+/**
+ * Installs the manifests from {@code deploy/} into a test cluster, along with the Calico CRDs that a cluster may already have.
+ */
 final class Deployment {
     static final List<String> CALICO =
             List.of("ippools.crd.projectcalico.org", "ipamblocks.crd.projectcalico.org");
@@ -16,7 +18,9 @@ final class Deployment {
 
     private Deployment() {}
 
-    /** As people apply it; the second time it changes nothing. */
+    /**
+     * Applies the CRDs, RBAC rules and admission policies with kubectl. Idempotent.
+     */
     static void apply(ControlPlane kubernetes) throws IOException {
         kubernetes.kubectl("apply", "-f", DEPLOY.resolve("crds").toString());
         kubernetes.kubectl("apply", "-f", DEPLOY.resolve("rbac").toString());
@@ -25,13 +29,17 @@ final class Deployment {
         kubernetes.kubectl("apply", "-f", DEPLOY.resolve("admission").toString());
     }
 
-    /** As far as it says where pods are. */
+    /**
+     * Applies the Calico CRDs that describe the allocation of pod addresses.
+     */
     static void applyCalico(ControlPlane kubernetes) throws IOException {
         kubernetes.kubectl("apply", "-f", "calico.yaml");
         kubernetes.kubectl("wait", "--for=condition=Established", "-f", "calico.yaml");
     }
 
-    /** A pod of ours on a node, which no kubelet starts. */
+    /**
+     * Creates a Selvedge pod on a node. The pod never starts, because the cluster has no kubelet.
+     */
     static void pod(ControlPlane kubernetes, String account, String node) throws IOException {
         kubernetes.apply(
                 """
@@ -47,7 +55,9 @@ final class Deployment {
                         .formatted(account, node));
     }
 
-    /** As the cloud node that reads the intent, with its rights and no others. */
+    /**
+     * Returns API access with exactly the permissions of the cloud node that reads the intent.
+     */
     static ApiAccess cloudNode(ControlPlane kubernetes) throws IOException {
         return new ApiAccess(kubernetes.kubeconfigOf("selvedge", "cloud"));
     }

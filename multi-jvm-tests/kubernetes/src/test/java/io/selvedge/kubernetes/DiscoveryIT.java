@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** K5: which cloud nodes run, by Akka's discovery on a real API server. */
+/**
+ * Tests that Akka's Kubernetes discovery finds the running cloud nodes through a real API server.
+ */
 @Tag("kubernetes")
 class DiscoveryIT {
     private static final String SEEN = "[192.0.2.7]";
@@ -49,16 +51,16 @@ class DiscoveryIT {
         project();
         var asker = fork();
         try {
-            until(asker, SEEN, "from the start");
+            until(asker, SEEN, "pod found at startup");
             Rights.requireExactly(kubernetes, "selvedge-discovery");
             kubernetes.freeze();
-            until(asker, "[]", "silence is noticed");
+            until(asker, "[]", "unresponsive API server detected");
             kubernetes.thaw();
-            until(asker, SEEN, "after silence");
+            until(asker, SEEN, "pod found after the API server resumed");
             kubernetes.renew();
-            until(asker, "[]", "another CA is noticed");
+            until(asker, "[]", "changed CA detected");
             project();
-            until(asker, SEEN, "with a new token and CA");
+            until(asker, SEEN, "pod found with the new token and CA");
         } finally {
             asker.destroyForcibly();
         }
@@ -79,7 +81,9 @@ class DiscoveryIT {
                 "FIGURE discovery, %s: %.1f s%n", what, (System.nanoTime() - began) / 1e9);
     }
 
-    /** As a kubelet does. */
+    /**
+     * Writes the service account's namespace, token and CA certificate, as the kubelet does for a projected volume.
+     */
     private void project() throws IOException {
         var kubernetes = KUBERNETES.get();
         AtomicFile.write(account.resolve("namespace"), "selvedge");

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a folder of manifests keeps, a cluster does too, by the rights that {@code deploy/} gives.
+ * Tests that the Kubernetes intent source meets the same contract as a directory of manifests, using only the permissions that {@code deploy/} grants.
  */
 @Tag("kubernetes")
 class KubernetesIntentSourceIT extends IntentSourceContract {

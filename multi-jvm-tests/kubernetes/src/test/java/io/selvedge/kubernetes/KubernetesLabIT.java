@@ -14,10 +14,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** A fabric whose authority asks a Kubernetes cluster for what is wanted. Needs root. */
+/**
+ * Runs the demo on a fabric whose authority reads the desired state from a Kubernetes cluster. Requires root.
+ */
 @Tag("kubernetes")
 class KubernetesLabIT {
-    /** The lab has an API server of its own; this one says whether there can be any. */
+    /**
+     * Only checks that a control plane can run on this host. The lab starts its own API server.
+     */
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
 
     @TempDir private Path folder = Path.of("");

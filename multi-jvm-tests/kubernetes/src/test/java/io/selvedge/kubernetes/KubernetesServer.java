@@ -15,21 +15,24 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.opentest4j.TestAbortedException;
 
 /**
- * One {@link ControlPlane} for all tests of a JVM, which ends with the last of them:
- * {@code @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();} On
- * a machine that cannot have one, tests are not run, and {@code ./selvedge test} ends with their
- * names. After a failed test, the control plane is replaced with a new one.
+ * A JUnit extension that shares one {@link ControlPlane} among all tests of a JVM and stops it after the last test. After a failed test, the control plane is replaced with a new one.
+ * <p>Usage: {@code @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();}
+ * <p>On a host that cannot run a control plane, the tests are skipped, and {@code ./selvedge test} lists them at the end of its output.
  */
 public final class KubernetesServer extends ResetAfterFailure implements BeforeAllCallback {
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(KubernetesServer.class);
 
-    /** Tests run in the folder of their module. */
+    /**
+     * The file that lists skipped test classes, relative to the module directory in which tests run.
+     */
     private static final Path NOT_RUN = Path.of("../../target/not-run");
 
     private @Nullable ControlPlane server;
 
-    /** What came of starting one, for all who ask. */
+    /**
+     * The result of starting the control plane, shared by all test classes.
+     */
     private sealed interface Start {
         record Done(ControlPlane server) implements Start, AutoCloseable {
             @Override
@@ -73,10 +76,12 @@ public final class KubernetesServer extends ResetAfterFailure implements BeforeA
         }
     }
 
-    /** The control plane; tests leave it as they found it. */
+    /**
+     * Returns the shared control plane. Tests must undo their changes to it.
+     */
     public ControlPlane get() {
         if (server == null) {
-            throw new IllegalStateException("register the extension in a static field");
+            throw new IllegalStateException("the control plane has not been started; register the extension in a" + " static field");
         }
         return server;
     }

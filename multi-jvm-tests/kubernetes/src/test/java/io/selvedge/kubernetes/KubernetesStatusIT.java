@@ -30,7 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What people see of the fabric where they look, in a real cluster. */
+/**
+ * Tests the status fields, conditions and events that Selvedge writes to Kubernetes objects, using a real API server.
+ */
 @Tag("apiserver")
 class KubernetesStatusIT {
     @RegisterExtension static final KubernetesServer KUBERNETES = new KubernetesServer();
@@ -49,7 +51,9 @@ class KubernetesStatusIT {
             spec: { cidrs: [10.250.0.0/16] }
             """;
 
-    /** The node has the pods' addresses of another, which Kubernetes takes without a word. */
+    /**
+     * A Node with the same pod CIDR as another Node, which Kubernetes accepts without a warning.
+     */
     private static final String COPIED =
             """
             apiVersion: v1
@@ -84,7 +88,9 @@ class KubernetesStatusIT {
         Awaitility.reset();
     }
 
-    /** As a cloud node does it, where the other nodes are played. */
+    /**
+     * Starts the status writer and the intent source as a cloud node does, with a fixed response in place of the other nodes.
+     */
     @BeforeEach
     void start() throws IOException {
         KUBERNETES.get().apply(IntentTexts.fabricOf(2) + OBJECTS);
@@ -162,7 +168,9 @@ class KubernetesStatusIT {
                 .count();
     }
 
-    /** What a cloud node may do is what it does, in all tests and not only in this one. */
+    /**
+     * Also checks that the permissions of a cloud node match the requests that it made in all tests so far.
+     */
     @Test
     void aRefusalIsSaidWithBothNamesAndByNoMoreThanItsRights() throws IOException {
         KUBERNETES.get().apply(COPIED);

@@ -40,8 +40,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BinaryOperator;
 
 /**
- * The authority of a cloud node as it ships, in this JVM, accepting tokens. In place of a fabric
- * plane it has a map.
+ * Runs the production authority of a cloud node in the test JVM, with token enrollment enabled. Records are stored in a map instead of being replicated by a node agent.
  */
 final class LoneCloud implements AutoCloseable {
     private final Map<Slot, SignedRecord> held = new ConcurrentHashMap<>();
@@ -50,7 +49,9 @@ final class LoneCloud implements AutoCloseable {
     private final AkkaClusterManager plane;
     private final InvitationIssuer inviting;
 
-    /** Enrols {@code node0} of the manifests in an empty folder, and starts it. */
+    /**
+     * Enrolls {@code node0} from the manifests into an empty directory and starts its authority.
+     */
     LoneCloud(Path folder, String manifests, Path kubeconfig) throws IOException {
         var state = enrol(folder, manifests);
         int port = ControlPlane.freePort();
@@ -134,7 +135,9 @@ final class LoneCloud implements AutoCloseable {
         return state;
     }
 
-    /** What an operator has there. */
+    /**
+     * Returns the invitation issuer that an administrator would use on the cloud node.
+     */
     InvitationIssuer inviting() {
         return inviting;
     }

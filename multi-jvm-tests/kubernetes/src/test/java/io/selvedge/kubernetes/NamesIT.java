@@ -31,13 +31,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The rules of Kubernetes' DNS specification, asked by dig in a pod, beside a real CoreDNS on the
- * same objects; and FabEdge's names (D1, D2, D4). Needs root.
+ * Tests the node's DNS server against the Kubernetes DNS specification by running dig in a pod, and compares the responses with those of a real CoreDNS that serves the same objects. Also tests the global names of FabEdge. Requires root.
  */
 @Tag("kubernetes")
 class NamesIT {
-    /** Only checks that Kubernetes is available. These tests only query, so need no reset. */
-    @SuppressWarnings("UnnecessaryMethodReference") // it hides the server's other callbacks
+    /**
+     * Only checks that Kubernetes is available. These tests only send queries, so they need no reset after a failure.
+     */
+    @SuppressWarnings("UnnecessaryMethodReference") // the method reference hides the extension's
+                                                    // other callbacks
     @RegisterExtension
     static final BeforeAllCallback KUBERNETES = new KubernetesServer()::beforeAll;
 
@@ -48,7 +50,7 @@ class NamesIT {
     private static final LabSession SESSION =
             LabSession.of("names", new Progress(System.out)).withKubernetes();
 
-    @SuppressWarnings("NullAway.Init") // by up(), before any test
+    @SuppressWarnings("NullAway.Init") // initialized by up() before any test runs
     private static Lab lab;
 
     @BeforeAll
@@ -96,7 +98,8 @@ server:
     }
 
     /**
-     * @param theirs the same as ours, unless the file says why not
+     * A query from rules.txt with its expected responses.
+     * @param theirs the response of CoreDNS, which equals that of Selvedge unless the file explains a difference
      */
     record Rule(String name, String asked, String ours, String theirs) {
         @Override
@@ -130,7 +133,7 @@ server:
         var found = dig("edge1-a", "till.@ A");
         assertThat(found.flags()).containsExactlyInAnyOrder("qr", "aa", "rd", "ra");
         assertThat(found.answers()).containsExactly("till." + HERE + ". 30 IN A 10.96.0.5");
-        assertThat(dig("edge1-a", "nobody.@ A").authority())
+        assertThat(dig("edge1-a", "missing.@ A").authority())
                 .containsExactly(
                         "cluster.local. 30 IN SOA ns.dns.cluster.local. hostmaster.cluster.local. 1 7200 1800 86400 30");
     }
@@ -212,7 +215,9 @@ shanghai.till.default.svc.global A     | NXDOMAIN global
                         .toArray(String[]::new));
     }
 
-    /** In an order of its own, and without names and times. */
+    /**
+     * Summarizes a response with its records sorted, and without owner names and TTLs.
+     */
     private static String brief(Dig told) {
         Function<List<String>, Stream<String>> data =
                 records ->

@@ -35,8 +35,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * K2, K3, N13: the operator on a real API server, with its controllers and scheduler. Each operator
- * here dies after its first write, and one that knows nothing of it goes on.
+ * Tests the operator against a real API server with its controllers and scheduler. To simulate crashes, each operator instance is discarded after its first write, and a new instance without any state continues.
  */
 @Tag("kubernetes")
 class OperatorIT {
@@ -53,7 +52,9 @@ class OperatorIT {
     private final PlayedNodes nodes = new PlayedNodes(admin);
     private final ClusterObjects objects = new ClusterObjects();
 
-    /** The nodes whose pods have run. */
+    /**
+     * The nodes that have had a running pod.
+     */
     private final Set<String> served = new HashSet<>();
 
     private ApiAccess access = new ApiAccess(null);
@@ -85,7 +86,7 @@ class OperatorIT {
                 "../../examples/calico/fabric.yaml");
         node("cloud1", "connector");
         node("cloud2", "cloud-agent");
-        node("stranger9", "worker");
+        node("worker9", "worker");
         node("edge1", "edge");
         node("edge2", "edge");
         node("edge8", "edge");
@@ -107,7 +108,7 @@ class OperatorIT {
             theLoopMendsAndThenRests();
         }
         Rights.requireExactly(kubernetes, "selvedge-operator");
-        System.out.printf("FIGURE operators killed after a write: %d%n", deaths);
+        System.out.printf("FIGURE operator instances discarded after a write: %d%n", deaths);
     }
 
     private void fromNothing() throws IOException {
@@ -173,7 +174,7 @@ class OperatorIT {
         settle(() -> owners().endsWith("edge1=[Fabric], edge2=[Fabric]}"));
         node("edge3", "edge");
         settle(() -> owners().endsWith("edge3=[Fabric]}"));
-        assertThat(get("secrets", "{.items[*]}")).as("spent invitations").isEmpty();
+        assertThat(get("secrets", "{.items[*]}")).as("the Secrets of used invitations").isEmpty();
         assertThat(
                         admin.getKubernetesSerialization()
                                 .asJson(
@@ -181,7 +182,7 @@ class OperatorIT {
                                                 .inNamespace("selvedge")
                                                 .withLabel("selvedge.io/placement", "Pods")
                                                 .list()))
-                .as("what an edge's API would have to give")
+                .as("edge pods reference no other API objects")
                 .contains("edge3")
                 .doesNotContain("KeyRef", "projected", "secret", "configMap");
         want("edges: DaemonSet");
@@ -203,11 +204,11 @@ class OperatorIT {
                     .until(() -> get("daemonset/edge", "{..containers[0].image}").equals("two"));
             kubernetes.kubectl("delete", "cluster", "tianjin");
             kubernetes.apply(
-                    "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: former, namespace: selvedge, labels: { app.kubernetes.io/managed-by: selvedge-operator } }");
+                    "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: obsolete," + " namespace: selvedge, labels: { app.kubernetes.io/managed-by:" + " selvedge-operator } }");
             await().atMost(PATIENCE)
                     .untilAsserted(() ->
                             assertThat(get("ippools,configmaps", "{.items[*].metadata.name}"))
-                                    .doesNotContain("tianjin", "former")
+                                    .doesNotContain("tianjin", "obsolete")
                                     .contains("default-ipv4-ippool"));
             assertThat(nodes.trouble()).isNull();
         } finally {
@@ -218,8 +219,7 @@ class OperatorIT {
     }
 
     /**
-     * Until it is so, and a round has nothing to write. Kubelets are as slow as can be: they act
-     * when no operator does.
+     * Runs the operator until the condition is true and a round has nothing to write. The fake kubelets are as slow as possible: they act only when the operator is idle.
      */
     private void settle(Callable<Boolean> so) throws IOException {
         try (var api = new ResourceApi(access)) {
@@ -262,7 +262,7 @@ class OperatorIT {
         served.addAll(running);
         assertThat(served)
                 .filteredOn(node -> !running.contains(node))
-                .as("without their pods")
+                .as("nodes whose pod is not running")
                 .hasSizeLessThan(2)
                 .noneMatch(nodes.cut()::contains);
     }
@@ -286,7 +286,9 @@ class OperatorIT {
         return byNode;
     }
 
-    /** As Helm does it: its own DaemonSet first. */
+    /**
+     * Releases an image in the same order as Helm: first the chart's own DaemonSet, then the Fabric.
+     */
     private void release(String image) throws IOException {
         kubernetes.kubectl(
                 "patch",
@@ -303,7 +305,7 @@ spec: { template: { metadata: { annotations: { selvedge.io/hash: %1$s } }, spec:
             settle(() ->
                     get("configmap/operator", "{.data.state}")
                             .contains("another image than the chart"));
-            assertThat(images()).as("half a release").isEqualTo(before);
+            assertThat(images()).as("no pod is updated while the release is half applied").isEqualTo(before);
         }
         want("image: %s, resources: { edge: { requests: { memory: 1024Mi } } }".formatted(image));
     }

@@ -29,8 +29,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plays the kubelets of a cluster and what their pods would say over the fabric: one of the image
- * "broken" never runs.
+ * A fake of a cluster's kubelets and of the status that their agent pods report over the fabric. A pod with the image "broken" never starts.
  */
 final class PlayedNodes implements Operator.Host {
 
@@ -44,7 +43,9 @@ final class PlayedNodes implements Operator.Host {
         this.admin = admin;
     }
 
-    /** Those that the fabric does not reach, though Kubernetes has not noticed. */
+    /**
+     * Returns the mutable set of nodes that are unreachable over the fabric, although Kubernetes has not noticed.
+     */
     Set<String> cut() {
         return cut;
     }
@@ -57,7 +58,9 @@ final class PlayedNodes implements Operator.Host {
         }
     }
 
-    /** Does one thing that is due; false when nothing is. */
+    /**
+     * Performs one pending kubelet action, which is deleting or starting a pod. Returns false if no action is pending.
+     */
     boolean act() {
         for (var pod : placed()) {
             if (pod.isMarkedForDeletion()) {
@@ -151,7 +154,7 @@ final class PlayedNodes implements Operator.Host {
         var told = new HashMap<String, NodePollResult.Told>();
         for (var pod : placed()) {
             var node = pod.getSpec().getNodeName();
-            // One that was deleted answers until it has ended.
+            // A deleted pod still responds until it has terminated.
             told.put(
                     node,
                     new NodePollResult.Told(

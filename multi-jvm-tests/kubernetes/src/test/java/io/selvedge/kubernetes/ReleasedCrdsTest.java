@@ -24,8 +24,7 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * O8: the CRDs take every object that those of the former release took. A field may come, and a
- * limit may widen; nothing else. {@code -Dcrds.release=FOLDER} writes down those of a release.
+ * Tests that the CRDs accept every object that the CRDs of the previous release accepted. The only allowed changes are new fields and wider constraints. {@code -Dcrds.release=DIRECTORY} records the constraints of a release.
  */
 class ReleasedCrdsTest {
     private static final Path RELEASED = Path.of("../../deploy/validation/released-crds.txt");
@@ -88,7 +87,9 @@ class ReleasedCrdsTest {
                 : limit.equals(was);
     }
 
-    /** By the path of a field. */
+    /**
+     * Returns the constraints of the CRDs in a directory, keyed by field path.
+     */
     private static SortedMap<String, List<String>> limits(Path folder) throws IOException {
         var limits = new TreeMap<String, List<String>>();
         try (var files = Files.list(folder)) {
@@ -112,8 +113,7 @@ class ReleasedCrdsTest {
     }
 
     /**
-     * Hashes of a rule and of what stands before each {@code ||} of it: one more alternative at its
-     * end widens it.
+     * Returns the hashes of a validation rule and of each prefix that ends before a {@code ||}. A rule that gains an alternative at its end is thus recognized as wider.
      */
     private static String beginnings(String rule) {
         var text = rule.replaceAll("\\s", "") + "||";

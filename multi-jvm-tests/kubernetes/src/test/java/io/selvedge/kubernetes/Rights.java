@@ -11,20 +11,26 @@ import java.net.HttpURLConnection;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** What may be done in a cluster, and what was asked: each as {@code list nodes}. */
+/**
+ * Compares the RBAC permissions that Selvedge ships with the requests in the API server's audit log. Both are represented as strings such as {@code list nodes}.
+ */
 final class Rights {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private Rights() {}
 
-    /** Fails on a right of this role that nothing used, and on a request that no role allows. */
+    /**
+     * Fails if the role grants a permission that no request used, or if a request was made that no shipped role allows.
+     */
     static void requireExactly(ControlPlane kubernetes, String role) throws IOException {
         var used = used(kubernetes);
         assertThat(given(kubernetes, role)).isNotEmpty().isSubsetOf(used);
         assertThat(used).isSubsetOf(given(kubernetes, ""));
     }
 
-    /** All that those of our roles allow whose names begin so. */
+    /**
+     * Returns the permissions of all shipped roles whose names start with the given prefix.
+     */
     private static SortedSet<String> given(ControlPlane kubernetes, String role)
             throws IOException {
         var rights = new TreeSet<String>();
@@ -55,7 +61,9 @@ final class Rights {
         return rights;
     }
 
-    /** All that was asked by what ships, granted or not, by the API server's audit log. */
+    /**
+     * Returns the permissions that Selvedge's requests needed, whether granted or not, according to the audit log.
+     */
     private static SortedSet<String> used(ControlPlane kubernetes) throws IOException {
         var rights = new TreeSet<String>();
         for (var line : kubernetes.audited()) {
@@ -65,7 +73,7 @@ final class Rights {
             var resource = object.path("resource").asText() + (part.isEmpty() ? "" : "/" + part);
             rights.add(right(request.path("verb").asText(), resource, object.path("apiGroup")));
             if (request.at("/responseStatus/code").asInt() == HttpURLConnection.HTTP_CREATED) {
-                // Whoever applies what is not there has to be allowed to create it.
+                // Applying an object that does not exist yet also requires the create permission.
                 rights.add(right("create", resource, object.path("apiGroup")));
             }
         }

@@ -10,11 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A server that ends with {@link #close}, and with this process, however that ends: a shell waits
- * on a pipe to us. What it says is in a file.
+ * A server process that is killed on {@link #close} or when this JVM exits for any reason. A wrapper shell detects both by waiting on a pipe from the JVM. The server's output goes to a log file.
  */
 final class ServerProcess implements AutoCloseable {
-    /** Kills the server as soon as our end of the pipe closes: nobody needs what it would save. */
+    /**
+     * A shell script that starts the server and kills it as soon as the JVM's end of the pipe closes. A clean shutdown is unnecessary, because the server's state is discarded.
+     */
     private static final String WITH_US = "\"$@\" & cat >/dev/null; kill -KILL $! 2>/dev/null";
 
     private static final int TOLD = 10;
@@ -43,7 +44,9 @@ final class ServerProcess implements AutoCloseable {
         return new ServerProcess(name, log, shell);
     }
 
-    /** Has it stand still: connections stay, and nothing answers. */
+    /**
+     * Suspends the server with SIGSTOP. Its connections stay open, but requests get no response.
+     */
     void freeze() {
         signal("-STOP");
     }
@@ -52,16 +55,15 @@ final class ServerProcess implements AutoCloseable {
         signal("-CONT");
     }
 
-    /** What it said last, for when it does not what it should. */
+    /**
+     * Returns the last lines of the server's log, for use in failure messages.
+     */
     String lastWords() {
         try {
             var lines = Files.readAllLines(log);
-            return name
-                    + " says:\n"
-                    + String.join(
-                            "\n", lines.subList(Math.max(0, lines.size() - TOLD), lines.size()));
+            return "last log lines of " + name + ":\n" + String.join("\n", lines.subList(Math.max(0, lines.size() - TOLD), lines.size()));
         } catch (IOException silent) {
-            return name + " said nothing";
+            return "failed to read the log of " + name;
         }
     }
 
@@ -73,7 +75,7 @@ final class ServerProcess implements AutoCloseable {
         try {
             int code = new ProcessBuilder(command).inheritIO().start().waitFor();
             if (code != 0) {
-                throw new IllegalStateException("could not signal %s: %s".formatted(name, command));
+                throw new IllegalStateException("failed to send a signal to %s: %s".formatted(name, command));
             }
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
@@ -82,7 +84,9 @@ final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Kills it, and waits until it is gone. */
+    /**
+     * Kills the server and waits until it has exited.
+     */
     @Override
     public void close() {
         var server = shell.children().toList();

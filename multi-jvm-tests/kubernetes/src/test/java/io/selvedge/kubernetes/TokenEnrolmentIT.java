@@ -38,7 +38,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** I1: edges that join by the tokens of a real API server. Each test has nodes of its own. */
+/**
+ * Tests the enrollment of edges with service account tokens from a real API server. Each test uses different nodes.
+ */
 @Tag("kubernetes")
 class TokenEnrolmentIT {
     private static final String AUDIENCE = "selvedge.io/beijing";
@@ -50,7 +52,7 @@ class TokenEnrolmentIT {
 
     @TempDir private static Path folder = Path.of("");
 
-    @SuppressWarnings("NullAway.Init") // by start(), before any test
+    @SuppressWarnings("NullAway.Init") // initialized by start() before any test runs
     private static LoneCloud cloud;
 
     @BeforeAll
@@ -80,7 +82,7 @@ class TokenEnrolmentIT {
         var first = join(token, "first");
         assertThat(first.name()).isEqualTo("node1");
         assertThat(join(tokenOf("node1"), "first"))
-                .as("each later start of the agent")
+                .as("a later start of the agent keeps the grant")
                 .isEqualTo(first);
         assertRefused(token, "was used already");
         assertRefused(signed(token, claims -> claims, clusterKeys()), "was used already");
@@ -140,13 +142,13 @@ class TokenEnrolmentIT {
     @Test
     void aNodeThatIsMadeAnewIsAnother() throws IOException {
 
-        var before = join(tokenOf("node3"), "anew");
+        var before = join(tokenOf("node3"), "recreated");
         kubectl("delete", "node/node3");
         awaitWanted("node3", false);
         KUBERNETES.get().apply(MANIFESTS);
         awaitWanted("node3", true);
 
-        assertThat(join(tokenOf("node3"), "anew").recordKey()).isNotEqualTo(before.recordKey());
+        assertThat(join(tokenOf("node3"), "recreated").recordKey()).isNotEqualTo(before.recordKey());
         assertThat(cloud.believed().isRevoked(before.recordKey())).isTrue();
     }
 
@@ -161,13 +163,16 @@ class TokenEnrolmentIT {
                         folder.resolve("spare"))
                 .join();
         assertRefused(tokenOf("node4"), "node4 was revoked");
-        Files.delete(folder.resolve("authority/token-leave/node4")); // as a rebuild has none
+        Files.delete(folder.resolve("authority/token-leave/node4")); // this file is missing after the authority
+                                                                     // is rebuilt
         assertRefused(tokenOf("node4"), "node4 was revoked");
         inviting.readmit("node4", Instant.now());
         assertThat(join(tokenOf("node4"), "found").name()).isEqualTo("node4");
     }
 
-    /** As many as {@code -Denrolment.edges} says. */
+    /**
+     * The system property {@code enrolment.edges} sets the number of edges.
+     */
     @Test
     void manyJoinAtOnce() throws Exception {
         var machines = new ArrayList<Callable<NodeGrant>>();
@@ -237,7 +242,9 @@ class TokenEnrolmentIT {
                 name);
     }
 
-    /** No API server gives one that has ended, so this one's key does. */
+    /**
+     * Returns the cluster's token signing keys. The API server does not issue expired tokens, so the test signs them itself.
+     */
     private static IkeKeys clusterKeys() throws IOException {
         return IkeKeys.fromPem(Files.readString(KUBERNETES.get().folder().path("tokens.key")));
     }
@@ -253,7 +260,9 @@ class TokenEnrolmentIT {
                 + Base64.getUrlEncoder().withoutPadding().encodeToString(signature.sign());
     }
 
-    /** Without a signature. */
+    /**
+     * Returns the token's header and modified claims, without a signature.
+     */
     private static String changed(String token, UnaryOperator<String> change) {
         var parts = token.split("\\.", -1);
         var claims =

@@ -8,16 +8,23 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 
-/** Waiting for something outside this process, which cannot call back. */
+/**
+ * Polls for a condition outside this process, for which no callback is available.
+ */
 public final class Await {
     private static final Duration PAUSE = Duration.ofMillis(100);
 
-    /** How many times as long patience lasts on a crowded machine, at most: tests raise it. */
+    /**
+     * The largest factor by which timeouts are extended on an overloaded host. The default is 1; tests raise it with a system property.
+     */
     private static final int STRETCH_MAX = Integer.getInteger("selvedge.lab.stretch", 1);
 
     private Await() {}
 
-    /** Whether it became true while patience lasted. An interrupt throws, and stays pending. */
+    /**
+     * Polls a condition until it is true or the timeout expires, and returns whether it became true. The timeout may be extended while the host is overloaded.
+     * @throws LabException if the thread is interrupted; the interrupt flag stays set
+     */
     public static boolean until(Duration patience, BooleanSupplier condition) {
         return until(patience, Await::crowding, condition);
     }
@@ -31,7 +38,9 @@ public final class Await {
         }
     }
 
-    /** The same by the clock, however crowded the machine is. */
+    /**
+     * Polls a condition like {@link #until(Duration, BooleanSupplier)}, but never extends the timeout because of host load.
+     */
     public static boolean within(Duration time, BooleanSupplier condition) {
         return until(time, () -> 1, condition);
     }
@@ -55,7 +64,9 @@ public final class Await {
         return true;
     }
 
-    /** How many wait for each processor, of late. */
+    /**
+     * Returns the one-minute load average per CPU, limited to the range from 1 to the maximum timeout factor.
+     */
     private static double crowding() {
         if (STRETCH_MAX <= 1) {
             return 1;
@@ -65,7 +76,9 @@ public final class Await {
                 machine.getSystemLoadAverage() / machine.getAvailableProcessors(), 1, STRETCH_MAX);
     }
 
-    /** Lets time pass that is itself what is tested. */
+    /**
+     * Sleeps for a fixed duration. Use this method only where the elapsed time is itself part of the test.
+     */
     public static void pass(Duration duration) {
         within(duration, () -> false);
     }

@@ -17,10 +17,12 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Installs Selvedge in a lab that has kubelets, as an operator does: by the commands of the README.
+ * Installs Selvedge with Helm in a lab that has real kubelets, by running the installation commands from the README.
  */
 public final class ChartInstall {
-    /** Of the fabric beijing, with the connector cloud1. */
+    /**
+     * The installation commands from the README, written for the example fabric {@code beijing} with the connector {@code cloud1}.
+     */
     public static final String COMMANDS =
             """
             selvedge enrol root --to root
@@ -40,7 +42,9 @@ public final class ChartInstall {
         this.folder = paths.root().resolve("workstation");
     }
 
-    /** Returns once the last command has; no pod need run yet. */
+    /**
+     * Runs the installation commands and applies the lab's Community and Cluster manifests. Does not wait for any pod to start.
+     */
     void run(Progress progress) throws IOException {
         var fabric = FolderEnroller.intent(paths).fabric();
         var connector = lab.fabric().authority();
@@ -62,7 +66,9 @@ public final class ChartInstall {
                 paths, kind -> !kind.equals("Fabric") && LabKubernetes.OURS.contains(kind));
     }
 
-    /** Nodes have their fabric addresses in the order in which they joined. */
+    /**
+     * Reads the fabric address of each running node and stores it in the lab's state. The addresses are not known in advance because they depend on the order in which the nodes joined.
+     */
     void learnAddresses() {
         var fabric = lab.fabric();
         for (var member : lab.fabric().members().values()) {
@@ -85,7 +91,7 @@ public final class ChartInstall {
         if (!LabKubelets.areIn(paths)) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "Helm has installed nothing here: 'selvedge lab up --kubelet' builds a lab where it has");
+                    "this lab was not installed with Helm; create one that is with" + " 'selvedge lab up --kubelet'");
         }
         return paths.netns(lab.fabric().authority())
                 .enter(

@@ -13,9 +13,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Counters of packets that should never be seen: to a cluster, service or fabric address, outside
- * ESP. They stand on the WAN router, on both sides of each box and on each LAN bridge, before any
- * node starts, and each has been seen to count.
+ * Counts pod traffic that leaks onto the lab's underlay network unencrypted, using nftables counters. A packet is counted if it is addressed to a cluster, service or fabric CIDR outside ESP, which must never happen.
+ * <p>The counters are on the WAN router, on both sides of each site gateway and on each LAN bridge. They are installed before any node starts, and each is verified with a test packet.
  */
 public final class ClearTextCounters {
     private final LabPaths paths;
@@ -28,20 +27,22 @@ public final class ClearTextCounters {
         this.guarded = List.copyOf(guarded);
     }
 
-    /** Sets them up, sends a canary through each, and sets them to zero. */
+    /**
+     * Installs the counters, verifies each with a test packet, and resets them to zero.
+     */
     void install() {
         routers().forEach(name -> paths.netns(name).nft(script(name)));
         var deaf = canaries();
         if (!deaf.isEmpty()) {
             throw new LabException(
-                    "the clear-text counters %s did not count a canary; look at 'nft list ruleset'"
-                                    .formatted(deaf)
-                            + " in their namespaces");
+                    ("the clear-text counters %s did not count a test packet; run" + " 'nft list ruleset' in their network namespaces to inspect" + " them").formatted(deaf));
         }
         routers().forEach(name -> paths.netns(name).must("nft", "reset", "counters"));
     }
 
-    /** Packets seen since the start, by counter, as {@code box-plant-a lan}. */
+    /**
+     * Returns the number of clear-text packets seen since the lab started, keyed by namespace and counter name, for example {@code box-plant-a from-lan}.
+     */
     public SortedMap<String, Long> read() {
         var all = new TreeMap<String, Long>();
         for (var name : routers()) {
@@ -51,7 +52,7 @@ public final class ClearTextCounters {
                 var packets = found.get(counter);
                 if (packets == null) {
                     throw new LabException(
-                            "the clear-text counter '%s' of %s is gone; start the lab anew"
+                            ("the clear-text counter '%s' in namespace %s is" + " missing; recreate the lab")
                                     .formatted(counter, name));
                 }
                 all.put(name + " " + counter, packets);
@@ -73,7 +74,8 @@ public final class ClearTextCounters {
     private List<String> expected(String router) {
         if (topology.sites().stream()
                 .anyMatch(site -> site.box().equals(router) && site.kind() == Nat.DOUBLE)) {
-            return List.of("frames", "from-lan"); // No canary passes the outer box.
+            return List.of("frames", "from-lan"); // The outer NAT drops test packets from the WAN,
+                                                  // so from-wan cannot be verified.
         }
         return router.equals(LabTopology.WAN)
                 ? List.of("router")
@@ -109,8 +111,7 @@ public final class ClearTextCounters {
     }
 
     /**
-     * From each LAN to each guarded prefix, and from the WAN router to each through each box. The
-     * answer is which counters have not seen all that came their way.
+     * Sends test packets to each protected IPv4 prefix, from each LAN and from the WAN router through each site gateway. Returns the names of the counters that missed some of these packets.
      */
     private List<String> canaries() {
         var v4 = guarded.stream().filter(cidr -> !cidr.isV6()).toList();
@@ -126,7 +127,8 @@ public final class ClearTextCounters {
                 pings.add(wan.command(ping(target.toString())));
             }
         }
-        // Any interface but the uplinks would leave the packet at the router: it has no such route.
+        // The WAN router has no route to these addresses, so add temporary routes through the site
+        // uplinks.
         wan.ip(routes.stream().map(route -> "route add " + route).toList());
         try (var all = java.util.concurrent.Executors.newVirtualThreadPerTaskExecutor()) {
             pings.forEach(ping -> all.execute(() -> Exec.run(ping, "")));
@@ -156,7 +158,7 @@ public final class ClearTextCounters {
                 }
             }
         } catch (IOException wrong) {
-            throw new LabException("nft does not speak JSON: " + wrong.getMessage(), wrong);
+            throw new LabException("failed to parse the JSON output of nft: " + wrong.getMessage(), wrong);
         }
         return packets;
     }

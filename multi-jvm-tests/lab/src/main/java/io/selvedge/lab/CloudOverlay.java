@@ -15,9 +15,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Stands in for the CNI of a lab's cloud, where its Fabric names one: the devices, routes,
- * masquerade and conflist that Flannel or Calico would make for VXLAN, of IPv4. It masquerades as
- * Flannel does, which spares least.
+ * Emulates the third-party CNI on the lab's cloud nodes, if the Fabric specifies one. It creates the devices, routes, masquerade rules and CNI conflist that Flannel or Calico would create for an IPv4 VXLAN overlay. The masquerade rules follow Flannel, which exempts the least traffic.
  */
 record CloudOverlay(LabPaths paths, LabTopology topology, Intent intent) {
 

@@ -7,14 +7,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 
-/** A real CoreDNS that reads the API server of a lab, set up as FabEdge's agent has it. */
+/**
+ * A real CoreDNS process that serves the Services of the lab's API server, configured the way FabEdge's agent configures it.
+ */
 public record CoreDns(Process process) implements AutoCloseable {
     public static final int PORT = 5301;
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     /**
-     * Waits until it knows the cluster's Services; it listens at the address of the node's own
-     * server.
+     * Starts CoreDNS on a node and waits until it has loaded the cluster's Services. CoreDNS listens on the same address as the node's own DNS server, on {@link #PORT}.
      */
     public static CoreDns start(Lab lab, String node, KubernetesPrograms programs, String upstream)
             throws IOException {
@@ -53,12 +54,12 @@ public record CoreDns(Process process) implements AutoCloseable {
                                         "@169.254.25.10",
                                         "-p",
                                         "" + PORT,
-                                        "nobody%d.default.svc.cluster.local"
+                                        "missing%d.default.svc.cluster.local"
                                                 .formatted(System.nanoTime()))
                                 .status()
                                 .equals("NXDOMAIN"))) {
             started.close();
-            throw new LabException("CoreDNS does not answer:\n" + Files.readString(log));
+            throw new LabException("CoreDNS did not become ready; its log:\n" + Files.readString(log));
         }
         return started;
     }

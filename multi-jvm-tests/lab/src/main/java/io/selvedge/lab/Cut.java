@@ -6,8 +6,9 @@ import io.selvedge.cli.support.ExitCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pulled cable: between two nodes or sites, or of one from everything. Without direction: {@code
- * a} is the lesser name when there are two.
+ * A simulated network partition in the lab. It either separates two nodes or sites from each other, or isolates one node or site completely. A cut blocks both directions.
+ * @param a a node or site; if there are two names, the one that sorts first
+ * @param b the other node or site, or null if {@code a} is completely isolated
  */
 public record Cut(String a, @Nullable String b) implements Comparable<Cut> {
 
@@ -18,7 +19,7 @@ public record Cut(String a, @Nullable String b) implements Comparable<Cut> {
         if (one.equals(other)) {
             throw new LabException(
                     ExitCode.USAGE,
-                    "'%s' cannot be cut from itself; name another, or none to cut it from all"
+                    ("cannot disconnect '%s' from itself; specify a different node" + " or site, or omit the second name to isolate it completely")
                             .formatted(one));
         }
         return one.compareTo(other) < 0 ? new Cut(one, other) : new Cut(other, one);

@@ -12,15 +12,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * From cuts to nftables: one script for the WAN router and each box, which replaces what cut there
- * before. Pure and independent of order.
- *
- * <p>A node is cut off at its port of the LAN bridge, a site at its uplink on the WAN router. Two
- * nodes of one LAN are cut where the bridge forwards between their ports; two of different sites
- * where their boxes forward, by the addresses before NAT. A box knows the nodes behind another NAT
- * by one address only: to cut a pair behind two NATs cuts each of both from the other's site.
- *
- * @param scripts by the name of the namespace: {@code wan}, {@code box-SITE}
+ * Translates the lab's network cuts into nftables scripts, one for the WAN router and one for each site gateway. Each script replaces the previous cut rules in its namespace. The translation has no side effects and does not depend on the order of the cuts.
+ * <p>A node is isolated at its port on the LAN bridge, and a site at its uplink on the WAN router. Two nodes on one LAN are separated where the bridge forwards between their ports. Two nodes of different sites are separated where their gateways forward, using the addresses before NAT. A gateway sees all nodes behind another NAT as one address, so cutting a pair behind two NATs disconnects each node from the other node's entire site.
+ * @param scripts the scripts, keyed by namespace name: {@code wan} or {@code box-SITE}
  */
 record CutPlan(SortedMap<String, String> scripts) {
     CutPlan {
@@ -33,7 +27,10 @@ record CutPlan(SortedMap<String, String> scripts) {
         return rules.plan();
     }
 
-    /** Throws, saying what there is, unless the cut's names are nodes or sites of the topology. */
+    /**
+     * Checks that a cut refers only to nodes and sites of the topology.
+     * @throws LabException if a name is unknown; the message lists the valid names
+     */
     static void check(LabTopology topology, Cut cut) {
         known(topology, cut.a());
         if (cut.b() != null) {
@@ -45,7 +42,7 @@ record CutPlan(SortedMap<String, String> scripts) {
         if (!topology.hasNode(name) && !topology.hasSite(name)) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "no node or site is '%s'; there are nodes %s and sites %s"
+                    "node or site '%s' not found; nodes: %s, sites: %s"
                             .formatted(
                                     name,
                                     topology.nodeNames(),
@@ -55,7 +52,9 @@ record CutPlan(SortedMap<String, String> scripts) {
         }
     }
 
-    /** The rules gathered so far, by namespace and chain. */
+    /**
+     * Collects the nftables drop rules for network cuts, grouped by chain and namespace.
+     */
     private static final class Rules {
         private final LabTopology topology;
         private final SortedMap<String, SortedSet<String>> inetPre = new TreeMap<>();
@@ -126,7 +125,7 @@ record CutPlan(SortedMap<String, String> scripts) {
                 put(bridgeForward, siteOne.box(), rule.formatted(b, a));
                 return;
             }
-            // Where the other is hidden by NAT and this one is not, only the other's box can tell.
+            // If only one node is behind NAT, only that node's gateway can identify the pair.
             if (siteOne.nat() || !siteTwo.nat()) {
                 both(siteOne.box(), one.address(), seenFromOutside(two));
             }

@@ -8,10 +8,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * What dig(1) was told.
- *
- * @param status as {@code NOERROR}; empty when nobody has answered
- * @param answers each as a zone file has it, with single blanks; so the others
+ * The parsed result of a DNS query made with dig(1). Each record is a line in zone file format, with fields separated by single spaces.
+ * @param status the response code, such as {@code NOERROR}; empty if no server responded
+ * @param answers the records of the answer section
  */
 public record Dig(
         String status,
@@ -21,7 +20,9 @@ public record Dig(
         List<String> additional) {
     private static final Pattern HEAD = Pattern.compile("status: (\\w+).*\n;; flags:([a-z ]*);");
 
-    /** Asks from a pod, by its resolv.conf, or from a node. */
+    /**
+     * Runs a DNS query in the network namespace of a pod or node. In a pod, dig uses the pod's resolv.conf.
+     */
     public static Dig from(Netns netns, String... arguments) {
         var command = new ArrayList<>(List.of("dig", "+tries=1", "+time=4"));
         command.addAll(List.of(arguments));
@@ -46,7 +47,9 @@ public record Dig(
                 .toList();
     }
 
-    /** The data of the answers, in their order. */
+    /**
+     * Returns the data field of each answer record, in response order.
+     */
     public List<String> values() {
         return answers.stream().map(line -> line.split(" ", 5)[4]).toList();
     }

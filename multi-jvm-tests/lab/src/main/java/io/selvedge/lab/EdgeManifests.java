@@ -32,24 +32,25 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What has to change in manifests so that an edge comes to a fabric, or is gone from it. All else
- * of them stays as it was written; a file where that cannot be is written anew, without its
- * comments.
- *
- * @param intent what counts of the files
+ * Computes the changes to manifest files that add an edge node to a fabric or remove it. The rest of each file keeps its formatting. If a file cannot be edited in place, it is regenerated and loses its comments.
+ * @param intent the desired state that was accepted from the files
  */
 record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
-    /** As they are now. */
+    /**
+     * Loads the current manifests from the given location.
+     */
     static EdgeManifests of(ManifestLocation place) {
         var standing = ProposedChange.of(place, FolderChange.NONE);
         if (standing.before() instanceof FolderSnapshot.Whole files
                 && standing.now() instanceof IntentResult.Loaded(var intent, _, _)) {
             return new EdgeManifests(files, intent);
         }
-        throw new LabException("the manifests of this lab cannot be read; see: selvedge validate");
+        throw new LabException("failed to read the manifests of this lab; run 'selvedge validate' for details");
     }
 
-    /** The Communities that a node is a member of. */
+    /**
+     * Returns the names of the Communities that a node is a member of.
+     */
     List<String> communitiesOf(String node) {
         return intent.communities().values().stream()
                 .filter(community -> community.members().contains(member(node)))
@@ -58,9 +59,8 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
     }
 
     /**
-     * Declares an edge, unless they do so already, and makes it a member of Communities.
-     *
-     * @param publicAddresses none behind a NAT
+     * Returns the change that adds an edge node to the given Communities, and declares the node if it is not declared yet.
+     * @param publicAddresses the public addresses of the node; empty if it is behind NAT
      */
     FolderChange with(
             String edge,
@@ -72,7 +72,7 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
         if (!unknown.isEmpty()) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "no Community is called %s; there are %s"
+                    "Community %s not found; available Communities: %s"
                             .formatted(
                                     String.join(", ", unknown),
                                     String.join(", ", intent.communities().keySet())));
@@ -99,7 +99,9 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
         return new FolderChange(put, change.removed());
     }
 
-    /** Takes a node out, also of its Communities. */
+    /**
+     * Returns the change that removes a node's declaration and its Community memberships.
+     */
     FolderChange without(String node) {
         return edited(declared ->
                 switch (declared) {
@@ -128,7 +130,9 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
         return new OfCommunity(community.name(), community.place(), members);
     }
 
-    /** The first prefix that no node has, as long as those of others; none where pools give it. */
+    /**
+     * Returns the first unused pod CIDR for a new node, with the same prefix length as the existing nodes. Returns an empty set if pod CIDRs are allocated from pools.
+     */
     private SortedSet<Cidr> podCidrs() {
         if (!intent.fabric().podPools().isEmpty()) {
             return new TreeSet<>();
@@ -143,7 +147,7 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
                 taken.stream()
                         .mapToInt(Cidr::length)
                         .max()
-                        .orElseThrow(() -> new LabException("no node has pods in " + cluster));
+                        .orElseThrow(() -> new LabException("cannot choose a pod CIDR size because no node has a pod CIDR in " + cluster));
         return LongStream.range(0, cluster.blocks(length))
                 .mapToObj(number -> cluster.block(length, number))
                 .filter(block -> taken.stream().noneMatch(block::overlaps))
@@ -151,12 +155,13 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
                 .map(block -> new TreeSet<>(List.of(block)))
                 .orElseThrow(() ->
                         new LabException(
-                                "%s has no room for another node; give the Fabric one more of its clusterCIDRs"
+                                ("cluster CIDR %s has no free pod CIDR for another" + " node; add another entry to the Fabric's" + " clusterCIDRs")
                                         .formatted(cluster)));
     }
 
     /**
-     * @param edit gives null for what goes
+     * Applies an edit to every declaration and returns the resulting file changes.
+     * @param edit returns the new declaration, or null to remove the declaration
      */
     private FolderChange edited(Function<Declaration, @Nullable Declaration> edit) {
         var put = new TreeMap<String, byte[]>();
@@ -176,8 +181,7 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
             }
             if (!read.rejections().isEmpty()) {
                 throw new LabException(
-                        "mend this first, as its file is to change: "
-                                + read.rejections().getFirst().error());
+                        "a manifest file that must be edited contains an error; fix" + " this first: " + read.rejections().getFirst().error());
             }
             if (wanted.isEmpty()) {
                 removed.add(file);
@@ -190,7 +194,9 @@ record EdgeManifests(FolderSnapshot.Whole files, Intent intent) {
         return new FolderChange(put, removed);
     }
 
-    /** From the last on, so that the places of the others stay true. */
+    /**
+     * Edits the declarations of one file in place, from last to first, so that the source locations of the remaining declarations stay valid.
+     */
     private static ManifestText edited(
             ManifestText text,
             List<Declaration> declared,

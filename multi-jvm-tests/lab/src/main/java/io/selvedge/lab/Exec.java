@@ -9,22 +9,26 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A command of the operating system, run to its end. Any thread; an interrupt ends the command,
- * with all that it started, and throws.
+ * Runs operating system commands and waits for them to exit. Thread-safe. If the calling thread is interrupted, the command and its descendants are killed and a {@link LabException} is thrown.
  */
 public final class Exec {
-    /** How a command ended, and what it wrote. */
+    /**
+     * The exit code, standard output and standard error of a command.
+     */
     public record Result(int code, String out, String err) {}
 
     private Exec() {}
 
+/**
+     * Runs a command with the given standard input and returns its result, whatever the exit code.
+     */
     public static Result run(List<String> command, String stdin) {
         Process process;
         try {
             process = new ProcessBuilder(command).start();
         } catch (IOException missing) {
             throw new LabException(
-                    "cannot run %s (%s); install it"
+                    "failed to run %s (%s); check that it is installed"
                             .formatted(command.getFirst(), missing.getMessage()),
                     missing);
         }
@@ -34,7 +38,7 @@ public final class Exec {
             try (var in = process.getOutputStream()) {
                 in.write(stdin.getBytes(StandardCharsets.UTF_8));
             } catch (IOException endedEarly) {
-                // it did not want its input; its exit code tells
+                // The command closed its input early. Its exit code shows whether it failed.
             }
             int code = process.waitFor();
             return new Result(code, out.join(), err.join());
@@ -46,12 +50,15 @@ public final class Exec {
         }
     }
 
-    /** Runs it and returns its output; anything but exit code 0 throws, with what it complained. */
+    /**
+     * Runs a command and returns its standard output.
+     * @throws LabException if the exit code is not 0; the message includes the command's output
+     */
     public static String must(List<String> command, String stdin) {
         var result = run(command, stdin);
         if (result.code() != 0) {
             throw new LabException(
-                    "'%s' ended with %d: %s"
+                    "'%s' exited with code %d: %s"
                             .formatted(
                                     String.join(" ", command),
                                     result.code(),

@@ -17,10 +17,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What the manifests make of the lab's nodes, known once they are enrolled.
- *
- * @param authority the one cloud node that publishes the intent
- * @param guarded cluster, service and fabric CIDRs: nothing to them may be seen outside ESP
+ * Describes the fabric that runs in a lab: its authority node, address ranges and enrolled nodes. It is derived from the manifests during enrollment.
+ * @param authority the name of the cloud node that publishes the intent
+ * @param guarded the cluster, service and fabric CIDRs; traffic to them must never appear outside ESP
  */
 public record Fabric(String authority, List<Cidr> guarded, SortedMap<String, Member> members) {
     public Fabric {
@@ -28,7 +27,9 @@ public record Fabric(String authority, List<Cidr> guarded, SortedMap<String, Mem
         members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
     }
 
-    /** A node of the fabric, as it was granted. */
+    /**
+     * An enrolled lab node, with the roles, site and fabric address from its grant and the Communities that it belongs to.
+     */
     public record Member(
             String name,
             List<String> roles,
@@ -50,12 +51,14 @@ public record Fabric(String authority, List<Cidr> guarded, SortedMap<String, Mem
         if (member == null) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "no node '%s' is enrolled; there are %s".formatted(name, members.keySet()));
+                    "node '%s' is not enrolled; enrolled nodes: %s".formatted(name, members.keySet()));
         }
         return member;
     }
 
-    /** With one more, or with another word on it. */
+    /**
+     * Returns a copy with the given member added, replacing any member of the same name.
+     */
     Fabric with(Member member) {
         var all = new TreeMap<>(members);
         all.put(member.name(), member);
@@ -68,7 +71,9 @@ public record Fabric(String authority, List<Cidr> guarded, SortedMap<String, Mem
         return new Fabric(authority, guarded, left);
     }
 
-    /** Whether the intent lets the pods of two nodes talk. */
+    /**
+     * Returns whether the intent allows the pods of two nodes to communicate.
+     */
     public boolean allows(String one, String two) {
         var a = member(one);
         var b = member(two);
@@ -95,11 +100,13 @@ public record Fabric(String authority, List<Cidr> guarded, SortedMap<String, Mem
                     JSON.std.asString(
                             Map.of("authority", authority, "guarded", cidrs, "members", members)));
         } catch (IOException full) {
-            throw new LabException("cannot write " + file + ": " + full, full);
+            throw new LabException("failed to write " + file + ": " + full, full);
         }
     }
 
-    /** For who asks a lab and waits: reads no more. Empty where {@link #read} would fail. */
+    /**
+     * Reads only the name of the authority node from a fabric file, which keeps interactive commands fast. Returns empty if the file cannot be read.
+     */
     static Optional<String> authorityIn(Path file) {
         try {
             return Optional.of(
@@ -132,7 +139,7 @@ public record Fabric(String authority, List<Cidr> guarded, SortedMap<String, Mem
                     strings(json.get("guarded")).stream().map(Cidr::parse).toList(),
                     members);
         } catch (IOException unreadable) {
-            throw new LabException("cannot read " + file + ": " + unreadable, unreadable);
+            throw new LabException("failed to read " + file + ": " + unreadable, unreadable);
         }
     }
 

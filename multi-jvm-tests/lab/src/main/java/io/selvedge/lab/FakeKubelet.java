@@ -16,9 +16,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What stands in for the kubelet of a machine: while a pod of Selvedge is placed there, the node
- * runs, as a process of this build whatever the image is. It asks the API server as that Node and
- * over the lab's network, so a cut cuts it off; an agent joins by a token of its pod.
+ * Emulates the kubelet of a lab host. While a Selvedge pod is scheduled on the host, it runs the node as a process from the current build, regardless of the pod's image.
+ * <p>It connects to the API server with the Node's identity and over the lab's network, so network cuts affect it too. An agent joins the fabric with a service account token bound to its pod.
  */
 final class FakeKubelet {
     private static final String READY =
@@ -66,20 +65,23 @@ final class FakeKubelet {
                                         "--request-timeout=10s"));
     }
 
-    /** Starts one process for all machines, which ends with the lab. */
+    /**
+     * Starts one process that emulates the kubelets of all hosts. The process exits when the lab is removed.
+     */
     static void start(LabPaths paths, Lab lab) throws IOException {
-        // kubectl reads what it patches, which no kubelet does.
+        // Unlike a real kubelet, kubectl reads an object before patching it, so it needs read
+        // access.
         lab.runKubectl(
                 "create",
                 "clusterrole",
-                "played",
+                "fake-kubelet",
                 "--verb=get",
                 "--resource=nodes/status,pods/status");
         lab.runKubectl(
                 "create",
                 "clusterrolebinding",
-                "played",
-                "--clusterrole=played",
+                "fake-kubelet",
+                "--clusterrole=fake-kubelet",
                 "--group=system:nodes");
         var command = new ArrayList<>(List.of("setsid"));
         command.addAll(
@@ -113,7 +115,9 @@ final class FakeKubelet {
         }
     }
 
-    /** Until the request's time is over: a watch does not notice a cut. */
+    /**
+     * Watches the node's pods until the request times out. The timeout is needed because a watch does not detect a network cut.
+     */
     private void watch() throws IOException {
         var watch =
                 new ProcessBuilder(

@@ -26,7 +26,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Enrols all nodes of a lab as an operator does: {@code selvedge enrol}, three times. */
+/**
+ * Enrolls all nodes of a lab offline, with the same three steps that an administrator runs with {@code selvedge enroll}: create the root, create the authority, and enroll the nodes.
+ */
 final class FolderEnroller {
     private FolderEnroller() {}
 
@@ -56,7 +58,7 @@ final class FolderEnroller {
             }
             return fabric(publisher, intent, enrolled);
         } catch (IOException failed) {
-            throw new LabException("cannot enrol the nodes: " + failed.getMessage(), failed);
+            throw new LabException("failed to enroll the nodes: " + failed.getMessage(), failed);
         }
     }
 
@@ -73,7 +75,9 @@ final class FolderEnroller {
                 errors.stream().map(Object::toString).collect(Collectors.joining("\n")));
     }
 
-    /** The first cloud node that is a connector, else the first cloud node. */
+    /**
+     * Selects the node that runs the authority: the first cloud node that is a connector, or otherwise the first cloud node.
+     */
     private static String publisher(Intent intent) {
         var cloud =
                 intent.nodes().values().stream()
@@ -86,8 +90,7 @@ final class FolderEnroller {
                 .map(Intent.NodeIntent::name)
                 .orElseThrow(() ->
                         new LabException(
-                                "no node is a cloud node, so nobody can publish the"
-                                        + " manifests; add one without the edge label"));
+                                "the manifests declare no cloud node to run the" + " authority; add a Node without the edge label"));
     }
 
     private static SortedSet<Cidr> underlay(LabTopology topology) {

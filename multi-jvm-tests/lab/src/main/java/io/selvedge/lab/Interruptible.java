@@ -6,8 +6,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A stretch of work that Ctrl-C ends early but not at once: the thread at work is interrupted, and
- * the JVM waits until it has tidied up and closed this.
+ * Lets a command clean up before the JVM exits on Ctrl-C. While the guard is open, a shutdown hook interrupts the working thread and then waits up to 40 seconds for that thread to close the guard.
  */
 public final class Interruptible implements AutoCloseable {
     private static final int PATIENCE_SECONDS = 40;
@@ -15,7 +14,9 @@ public final class Interruptible implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Thread hook;
 
-    /** Begins on the calling thread, which must be the one that works. */
+    /**
+     * Opens the guard. The calling thread is the one that is interrupted on shutdown.
+     */
     public Interruptible() {
         var worker = Thread.currentThread();
         hook =
@@ -26,7 +27,7 @@ public final class Interruptible implements AutoCloseable {
                             try {
                                 if (!closed.await(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
                                     System.err.println(
-                                            "not all is cleaned up; run 'selvedge lab down'");
+                                            "cleanup did not finish in time; run 'selvedge lab" + " down' to remove the rest");
                                 }
                             } catch (InterruptedException again) {
                                 Thread.currentThread().interrupt();
@@ -36,7 +37,9 @@ public final class Interruptible implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(hook);
     }
 
-    /** Tidies up also when an interrupt is pending; that is then still pending. */
+    /**
+     * Runs cleanup work even if the current thread has been interrupted, and restores the interrupt flag afterwards.
+     */
     public static void tidy(Runnable work) {
         boolean interrupted = Thread.interrupted();
         try {
@@ -54,7 +57,7 @@ public final class Interruptible implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException ending) {
-            // it runs already, and has just been told
+            // The JVM is already shutting down, and the latch has just released the hook.
         }
     }
 }

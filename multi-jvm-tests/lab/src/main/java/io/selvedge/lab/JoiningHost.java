@@ -9,14 +9,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A machine that becomes a node as one anywhere does: its invitation is printed on the cloud node,
- * and what is printed is typed on the machine, which makes its keys itself.
+ * Joins a new lab host to the fabric with the regular invitation procedure. It runs {@code selvedge invite} on the cloud node and passes the printed invitation to {@code selvedge join} on the host, which generates its own keys.
  */
 record JoiningHost(LabPaths paths, String authority, String name) {
     private static final String MAIN = "io.selvedge.cli.Selvedge";
     private static final String TYPED = "selvedge join ";
 
-    /** Gives what {@code join} said. */
+    /**
+     * Invites and joins the host, and returns the first line of the output of {@code selvedge join}.
+     */
     String join() {
         var settings = paths.config(authority).toString();
         var command =
@@ -25,14 +26,15 @@ record JoiningHost(LabPaths paths, String authority, String name) {
             var invite = new ProcessBuilder(command).redirectErrorStream(true).start();
             try (var said = invite.inputReader(StandardCharsets.UTF_8)) {
                 var joined = typed(invitation(said));
-                // Until it has heard that the node has its answer; it would stay for others, too.
+                // Wait until the invite command reports that the node has joined. The command would
+                // keep running for other nodes, so it is stopped below.
                 var _ = said.lines().anyMatch(line -> line.startsWith(name + " joined"));
                 return joined;
             } finally {
                 invite.destroy();
             }
         } catch (IOException failed) {
-            throw new LabException("cannot invite %s: %s".formatted(name, failed), failed);
+            throw new LabException("failed to invite %s: %s".formatted(name, failed), failed);
         }
     }
 
@@ -44,7 +46,7 @@ record JoiningHost(LabPaths paths, String authority, String name) {
             }
             said.add(line);
         }
-        throw new LabException("%s is not invited: %s".formatted(name, String.join("\n", said)));
+        throw new LabException("'selvedge invite' printed no invitation for %s: %s".formatted(name, String.join("\n", said)));
     }
 
     private String typed(String invitation) {
@@ -53,12 +55,14 @@ record JoiningHost(LabPaths paths, String authority, String name) {
         var joined = Exec.run(command, invitation);
         if (joined.code() != 0) {
             throw new LabException(
-                    "%s did not join: %s".formatted(name, (joined.err() + joined.out()).strip()));
+                    "%s failed to join: %s".formatted(name, (joined.err() + joined.out()).strip()));
         }
         return joined.out().lines().findFirst().orElse("");
     }
 
-    /** The command as the launcher runs it, in a namespace of the lab. */
+    /**
+     * Returns the command line that runs {@code selvedge} in a network namespace of the lab, the same way as the launcher script.
+     */
     private static List<String> selvedge(Netns where, List<String> arguments) {
         return where.enter(Jvm.of(MAIN, arguments));
     }

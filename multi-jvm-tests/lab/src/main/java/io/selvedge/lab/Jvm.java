@@ -7,11 +7,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Another process of this build, as the launcher would start it. */
+/**
+ * Builds command lines that start another JVM from the current build, with the same options as the launcher script.
+ */
 public final class Jvm {
     private Jvm() {}
 
-    /** The command that runs a main class. */
+    /**
+     * Returns the command line that runs a main class with the given arguments.
+     */
     public static List<String> of(String main, List<String> arguments) {
         var command = new ArrayList<String>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());

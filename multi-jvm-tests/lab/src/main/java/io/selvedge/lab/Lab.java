@@ -22,8 +22,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lab that stands: its nodes and pods to look at, its cables to pull, its JVMs to kill. All state
- * is in files and in the kernel, so that any process may open it. Not thread-safe.
+ * A running lab, which is a complete fabric in network namespaces on one host. It provides access to the nodes and pods, and can cut network links and kill node JVMs. All state is stored in files and in the kernel, so any process can open the lab. Not thread-safe.
  */
 public final class Lab {
     private static final Duration BUSY = Duration.ofSeconds(20);
@@ -43,19 +42,21 @@ public final class Lab {
         return new Lab(paths, Manifests.read(paths.labDocument()).topology(), fabric);
     }
 
-    /** That of a lab that is up; of no other, and says which are. */
+    /**
+     * Reads the fabric description of a running lab.
+     * @throws LabException if the lab is not running; the message lists the labs that are
+     */
     static Fabric fabric(LabPaths paths) {
         if (!Files.exists(paths.fabric())) {
             var others = paths.others();
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "no lab '%s' is up; %s"
+                    "lab '%s' is not running; %s"
                             .formatted(
                                     paths.lab(),
                                     others.isEmpty()
                                             ? "start one with 'selvedge lab up -f examples/demo'"
-                                            : "--lab names one that is: "
-                                                    + String.join(", ", others)));
+                                            : "use --lab to select a running lab: " + String.join(", ", others)));
         }
         return Fabric.read(paths.fabric());
     }
@@ -64,7 +65,9 @@ public final class Lab {
         return paths.lab();
     }
 
-    /** As it is now: machines may have come and gone. */
+    /**
+     * Reopens the lab to pick up hosts that were added or removed since it was opened.
+     */
     public Lab anew() {
         return open(paths);
     }
@@ -73,7 +76,9 @@ public final class Lab {
         return LabStatus.of(this);
     }
 
-    /** Where its files are, until it is taken down. */
+    /**
+     * Returns the directory that contains the lab's files. It is deleted when the lab is removed.
+     */
     public Path files() {
         return paths.root();
     }
@@ -86,7 +91,9 @@ public final class Lab {
         return fabric;
     }
 
-    /** The address of this number in its first service CIDR; null where it has none. */
+    /**
+     * Returns the address at the given offset in the fabric's first service CIDR, or null if there is no service CIDR.
+     */
     public @Nullable String serviceAddress(int number) {
         return FolderEnroller.intent(paths).fabric().serviceCidrs().stream()
                 .findFirst()
@@ -94,7 +101,9 @@ public final class Lab {
                 .orElse(null);
     }
 
-    /** The folder of manifests that the authority watches. */
+    /**
+     * Returns the manifest directory that the authority watches.
+     */
     public Path intentFolder() {
         return paths.intent();
     }
@@ -103,7 +112,9 @@ public final class Lab {
         return new ClearTextCounters(paths, topology, fabric.guarded());
     }
 
-    /** The namespace of a node, a pod, {@code wan} or {@code box-SITE}. */
+    /**
+     * Returns the network namespace of a node, a pod, the WAN router ({@code wan}) or a site gateway ({@code box-SITE}).
+     */
     public Netns netns(String name) {
         boolean known =
                 topology.hasNode(name)
@@ -113,7 +124,7 @@ public final class Lab {
         if (!known) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "nothing here is called '%s'; there are nodes %s, pods %s, wan and %s"
+                    ("'%s' not found in this lab; nodes: %s, pods: %s, WAN router:" + " wan, site gateways: %s")
                             .formatted(
                                     name,
                                     topology.nodeNames(),
@@ -136,12 +147,14 @@ public final class Lab {
         var address = new Pods(paths).address(pod);
         if (address.isEmpty()) {
             throw new LabException(
-                    "pod %s has no address; look at %s".formatted(pod, paths.log(podNode(pod))));
+                    "pod %s has no IP address; check the node log %s".formatted(pod, paths.log(podNode(pod))));
         }
         return address;
     }
 
-    /** By the pods' names; empty for one that has none. */
+    /**
+     * Returns the IP address of each pod, keyed by pod name. The value is empty for a pod without an address.
+     */
     SortedMap<String, String> podAddresses() {
         var pods = new Pods(paths);
         var addresses = new TreeMap<String, String>();
@@ -157,12 +170,16 @@ public final class Lab {
                 .orElseThrow();
     }
 
-    /** For what happens to its pods and machines. */
+    /**
+     * Returns the fault injector that restarts the lab's pods and reboots its hosts.
+     */
     public PodFaults mishaps() {
         return new PodFaults(paths, this);
     }
 
-    /** Each node's status, or null for those that do not answer. */
+    /**
+     * Returns the status of each node, keyed by node name. The value is null for a node that does not respond.
+     */
     public Map<String, @Nullable NodeAnswer> statuses() {
         var all = new LinkedHashMap<String, @Nullable NodeAnswer>();
         for (var node : topology.nodes()) {
@@ -171,6 +188,9 @@ public final class Lab {
         return all;
     }
 
+/**
+     * Returns the status of a node, or null if the node does not respond.
+     */
     public @Nullable NodeAnswer status(String node) {
         try {
             return new NodeControl(paths.socket(node)).status();
@@ -179,14 +199,17 @@ public final class Lab {
         }
     }
 
-    /** Waits for a node that starts, or is busy; says its last lines when it does not answer. */
+    /**
+     * Waits until a starting or busy node responds, and returns its status.
+     * @throws LabException on timeout; the message includes the last lines of the node's log
+     */
     NodeAnswer awaitAnswer(String node, Duration patience) {
         var answer = new AtomicReference<@Nullable NodeAnswer>();
         Await.until(patience, () -> answer.updateAndGet(_ -> status(node)) != null);
         var status = answer.get();
         if (status == null) {
             throw new LabException(
-                    "%s does not answer after %d s; its last lines:%n%s"
+                    "%s did not respond within %d s; last log lines:%n%s"
                             .formatted(
                                     node,
                                     patience.toSeconds(),
@@ -195,7 +218,9 @@ public final class Lab {
         return status;
     }
 
-    /** The status of a node that runs, which may take its time on a crowded machine. */
+    /**
+     * Returns the status of a running node, waiting up to 20 seconds because the host may be overloaded.
+     */
     public NodeAnswer answer(String node) {
         return awaitAnswer(node, BUSY);
     }
@@ -208,7 +233,7 @@ public final class Lab {
         if (!topology.hasNode(name)) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "no node is '%s'; there are %s".formatted(name, topology.nodeNames()));
+                    "node '%s' not found; available nodes: %s".formatted(name, topology.nodeNames()));
         }
         return topology.node(name);
     }
@@ -221,10 +246,13 @@ public final class Lab {
             }
             return cuts;
         } catch (IOException unreadable) {
-            throw new LabException("cannot read " + paths.cuts(), unreadable);
+            throw new LabException("failed to read " + paths.cuts(), unreadable);
         }
     }
 
+/**
+     * Adds a network cut, which stays in effect until it is healed.
+     */
     public void cut(Cut cut) {
         CutPlan.check(topology, cut);
         var cuts = new TreeSet<>(cuts());
@@ -232,11 +260,15 @@ public final class Lab {
         apply(cuts);
     }
 
+/**
+     * Removes a network cut.
+     * @throws LabException if the cut is not active
+     */
     public void heal(Cut cut) {
         var cuts = new TreeSet<>(cuts());
         if (!cuts.remove(cut)) {
             throw new LabException(
-                    ExitCode.NOT_FOUND, "'%s' is not cut; cut are: %s".formatted(cut, cuts));
+                    ExitCode.NOT_FOUND, "there is no cut '%s'; active cuts: %s".formatted(cut, cuts));
         }
         apply(cuts);
     }
@@ -245,24 +277,28 @@ public final class Lab {
         apply(new TreeSet<>());
     }
 
-    /** Recorded first: after a crash in between, the next cut or heal makes it true. */
+    /**
+     * Saves the set of network cuts and then applies it. If the process crashes in between, the next cut or heal applies the saved set.
+     */
     private void apply(SortedSet<Cut> cuts) {
         try {
             Files.write(paths.cuts(), cuts.stream().map(Cut::toString).toList());
         } catch (IOException full) {
-            throw new LabException("cannot write " + paths.cuts(), full);
+            throw new LabException("failed to write " + paths.cuts(), full);
         }
         new LabNetwork(paths, topology).cut(List.copyOf(cuts));
     }
 
-    /** Whose pods do not reach all that they may, and why; empty when all do. */
+    /**
+     * Returns the nodes that are not healthy, each with the reason. A node is healthy if its pods reach all allowed peers and its records are in sync.
+     */
     public Map<String, String> notCarrying() {
         var why = new TreeMap<String, String>();
         for (var node : topology.nodes()) {
             var status = status(node.name());
             if (status == null) {
                 var runs = process(node.name()).pid().isPresent();
-                why.put(node.name(), runs ? "does not answer yet" : "its JVM does not run");
+                why.put(node.name(), runs ? "does not answer yet" : "has no running JVM");
             } else if (!status.isWell()) {
                 var open = new ArrayList<String>();
                 for (var tunnel : status.tunnels()) {
@@ -274,51 +310,61 @@ public final class Lab {
                 }
                 why.put(
                         node.name(),
-                        "%s; tunnels %s; faults %s; records %s"
+                        "reports health '%s'; unhealthy tunnels: %s; faults: %s; records %s"
                                 .formatted(
                                         status.health(),
                                         open,
                                         status.faults(),
-                                        status.inSync() ? "equal" : "not equal yet"));
+                                        status.inSync() ? "in sync" : "not in sync yet"));
             }
         }
         return why;
     }
 
-    /** Waits until all nodes' pods reach all that they may; false when the time was over. */
+    /**
+     * Waits until all nodes are healthy, and returns false if the timeout expires first.
+     */
     public boolean awaitCarrying(Duration patience) {
         return Await.until(patience, () -> notCarrying().isEmpty());
     }
 
-    /** Copies manifests to where the authority watches, whatever it makes of them. */
+    /**
+     * Copies manifests into the directory that the authority watches. Does not check whether the authority accepts them.
+     */
     public void applyManifests(Path path) {
         machinesFor(path).copyInto(paths.intent(), List.of());
     }
 
-    /** Manifests for which the lab has machines. */
+    /**
+     * Reads manifests and checks that they fit this lab: they must not contain a Lab document, and every Node must have a lab host.
+     */
     Manifests machinesFor(Path path) {
         var manifests = Manifests.read(path);
         if (!manifests.names("Lab").isEmpty()) {
             throw new LabException(
-                    "a Lab document is among them; sites and pods are fixed: 'lab down', then 'up'");
+                    "the manifests contain a Lab document, but the sites and pods" + " of a running lab cannot be changed; run 'selvedge lab down'" + " and then 'selvedge lab up'");
         }
         for (var node : manifests.names("Node")) {
             if (!topology.hasNode(node)) {
                 throw new LabException(
                         ExitCode.NOT_FOUND,
-                        "node '%s' has no machine here; make one with 'selvedge lab add %s --site SITE'"
+                        ("node '%s' has no host in this lab; create one with" + " 'selvedge lab add %s --site SITE'")
                                 .formatted(node, node));
             }
         }
         return manifests;
     }
 
-    /** Where the lab's authority reads its manifests. */
+    /**
+     * Returns the location from which the lab's authority reads its manifests.
+     */
     ManifestLocation manifests() {
         return ManifestLocation.of(paths.config(fabric.authority()));
     }
 
-    /** The command that runs kubectl on its API server, as one who may do everything. */
+    /**
+     * Returns the command line that runs kubectl against the lab's API server as cluster administrator.
+     */
     public List<String> kubectl(List<String> arguments) {
         return LabKubernetes.of(paths, fabric).kubectl(arguments);
     }
@@ -331,14 +377,15 @@ public final class Lab {
     }
 
     /**
-     * The command that runs a line of bash where {@link ChartInstall} did, with its kubectl, helm
-     * and selvedge.
+     * Returns the command line that runs a bash command in the working directory of {@link ChartInstall}, with the lab's kubectl, helm and selvedge on the path.
      */
     public List<String> workstation(String line) {
         return new ChartInstall(paths, this).shell(line);
     }
 
-    /** By which one who may do everything asks its API server from any of its machines. */
+    /**
+     * Writes an administrator kubeconfig that reaches the lab's API server from any lab host, and returns its path.
+     */
     public Path kubeconfig() throws IOException {
         var own = Files.readString(paths.kubernetes().resolve("admin.kubeconfig"));
         return Files.writeString(
@@ -353,7 +400,9 @@ public final class Lab {
         return Files.exists(paths.kubernetes());
     }
 
-    /** Has what the authority reads go: its API server, or the folder of manifests. */
+    /**
+     * Makes the source of the intent unavailable, by killing the API server or by moving the manifest directory away.
+     */
     public void loseIntent() {
         try {
             if (hasKubernetes()) {
@@ -362,11 +411,13 @@ public final class Lab {
                 Files.move(paths.intent(), hidden(), StandardCopyOption.ATOMIC_MOVE);
             }
         } catch (IOException failed) {
-            throw new LabException("what is wanted stays: " + failed, failed);
+            throw new LabException("failed to make the manifests unavailable: " + failed, failed);
         }
     }
 
-    /** Has it come back, within seconds. */
+    /**
+     * Restores the source of the intent, by restarting the API server or by moving the manifest directory back. The source is available again within seconds.
+     */
     public void regainIntent() {
         try {
             if (hasKubernetes()) {
@@ -375,7 +426,7 @@ public final class Lab {
                 Files.move(hidden(), paths.intent(), StandardCopyOption.ATOMIC_MOVE);
             }
         } catch (IOException failed) {
-            throw new LabException("what was wanted does not come back: " + failed, failed);
+            throw new LabException("failed to make the manifests available again: " + failed, failed);
         }
     }
 
@@ -383,14 +434,18 @@ public final class Lab {
         return paths.intent().resolveSibling(paths.intent().getFileName() + ".away");
     }
 
-    /** Ends and removes everything of a lab, also what is half there. Repeating it is fine. */
+    /**
+     * Kills all processes of a lab and removes its namespaces and files, even if the lab is only partly built. Idempotent.
+     */
     static void down(LabPaths paths) {
         LabNetwork.down(paths);
         LabKubelets.tidy(paths);
         delete(paths.root());
     }
 
-    /** With all that is in it, if it is there. */
+    /**
+     * Deletes a directory recursively. Does nothing if the directory does not exist.
+     */
     public static void delete(Path folder) {
         if (!Files.exists(folder)) {
             return;
@@ -400,7 +455,7 @@ public final class Lab {
                 Files.deleteIfExists(file);
             }
         } catch (IOException busy) {
-            throw new LabException("cannot remove " + folder + ": " + busy, busy);
+            throw new LabException("failed to remove " + folder + ": " + busy, busy);
         }
     }
 }

@@ -13,8 +13,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /**
- * Builds a lab, step by step: files, enrolment, network, counters, cuts, nodes, pods. Whoever calls
- * it takes the lab down again when it throws.
+ * Builds a lab step by step: files, enrollment, network, clear-text counters, network cuts, nodes and pods. If a step throws, the caller must remove the partly built lab.
  */
 final class LabBuilder {
     private final LabPaths paths;
@@ -33,7 +32,10 @@ final class LabBuilder {
         this.progress = progress;
     }
 
-    /** Takes the lab's name, or says who has it. */
+    /**
+     * Reserves the lab's name by creating its directory, and records this process as the owner.
+     * @throws LabException if a lab with this name already exists
+     */
     static void claim(LabPaths paths) {
         try {
             Files.createDirectories(paths.root().getParent());
@@ -41,38 +43,38 @@ final class LabBuilder {
             Files.writeString(paths.owner(), Long.toString(ProcessHandle.current().pid()));
         } catch (FileAlreadyExistsException taken) {
             throw new LabException(
-                    "lab '%s' is up, or was left over; end it with 'selvedge lab down --lab %s'"
-                                    .formatted(paths.lab(), paths.lab())
-                            + ", or choose another name with --lab",
+                    ("lab '%s' already exists; remove it with 'selvedge lab down" + " --lab %s', or choose another name with --lab").formatted(paths.lab(), paths.lab()),
                     taken);
         } catch (IOException denied) {
             throw new LabException(
-                    "cannot make %s (%s); run as root".formatted(paths.root(), denied), denied);
+                    "failed to create %s (%s); run the command as root".formatted(paths.root(), denied), denied);
         }
     }
 
-    /** Everything up to running nodes with pods; they need not carry yet. */
+    /**
+     * Builds the lab up to and including starting the nodes. Does not create pods or wait for the nodes to become healthy.
+     */
     Lab build(LabSession.Cuts wanted, Consumer<Lab> untouched) {
         var fabric = enrol();
         var cuts = new TreeSet<>(wanted.of(topology, fabric));
         progress.print(
-                "enrolled %d nodes; %s publishes the manifests"
+                "enrolled %d nodes; %s runs the authority"
                         .formatted(fabric.members().size(), fabric.authority()));
         var lab = new Lab(paths, topology, fabric);
         new LabNetwork(paths, topology).up();
-        progress.print("network: %d sites around a WAN router".formatted(topology.sites().size()));
+        progress.print("created the network: %d sites connected by a WAN router".formatted(topology.sites().size()));
         lab.counters().install();
         progress.print(
-                "clear-text counters: %d stand, each has counted a canary"
+                ("installed %d counters for unencrypted pod traffic and verified" + " each with a test packet")
                         .formatted(lab.counters().read().size()));
         cuts.forEach(lab::cut);
         if (!cuts.isEmpty()) {
-            progress.print("cut: " + cuts);
+            progress.print("blocked these network paths: " + cuts);
         }
         if (source.isKubernetes()) {
             LabKubernetes.up(paths, fabric.authority(), source == NodeConfig.Intent.KUBELETS);
             progress.print(
-                    "Kubernetes: an API server in %s has the manifests"
+                    "started a Kubernetes API server on %s and applied the manifests"
                             .formatted(fabric.authority()));
         }
         start(lab, untouched);
@@ -85,7 +87,7 @@ final class LabBuilder {
             new CloudOverlay(paths, topology, FolderEnroller.intent(paths)).lay();
             if (source == NodeConfig.Intent.KUBELETS) {
                 new LabKubelets(paths, lab).up();
-                progress.print("kubelets run, and have the images");
+                progress.print("started the kubelets and loaded the container images");
             }
             untouched.accept(lab);
             if (source == NodeConfig.Intent.KUBELETS) {
@@ -97,7 +99,7 @@ final class LabBuilder {
                 topology.nodes().forEach(node -> lab.process(node.name()).start());
             }
         } catch (IOException failed) {
-            throw new LabException("cannot start the nodes: " + failed.getMessage(), failed);
+            throw new LabException("failed to start the nodes: " + failed.getMessage(), failed);
         }
     }
 
@@ -105,7 +107,7 @@ final class LabBuilder {
         try {
             Files.createDirectories(paths.intent());
         } catch (IOException full) {
-            throw new LabException("cannot write below " + paths.root() + ": " + full, full);
+            throw new LabException("failed to create a directory in " + paths.root() + ": " + full, full);
         }
         var labFile = manifests.labFile();
         Manifests.copy(labFile, paths.labDocument());
@@ -114,7 +116,7 @@ final class LabBuilder {
         var placed = new TreeSet<>(topology.nodeNames());
         if (!placed.equals(fabric.members().keySet())) {
             throw new LabException(
-                    "the Lab document places nodes %s, the manifests declare %s; make them agree"
+                    ("the Lab document lists the nodes %s, but the manifests declare" + " %s; both must list the same nodes")
                             .formatted(placed, fabric.members().keySet()));
         }
         placed.forEach(node ->
@@ -126,12 +128,14 @@ final class LabBuilder {
         return fabric;
     }
 
-    /** Makes each node's pods as soon as the node has written its conflist. */
+    /**
+     * Creates the pods of each node as soon as the node has written its CNI conflist.
+     */
     void pods(Lab lab, Duration patience) {
         if (source == NodeConfig.Intent.KUBELETS) {
             new LabKubelets(paths, lab).pods(patience.multipliedBy(2));
             new ChartInstall(paths, lab).learnAddresses();
-            progress.print("pods: %d, by kubelets".formatted(topology.pods().size()));
+            progress.print("started %d pods through the kubelets".formatted(topology.pods().size()));
             return;
         }
         var pods = new Pods(paths);
@@ -150,19 +154,21 @@ final class LabBuilder {
         if (!failures.isEmpty()) {
             throw new LabException(String.join("\n", failures) + "\n" + logs(lab));
         }
-        progress.print("pods: %d, by CNI".formatted(topology.pods().size()));
+        progress.print("created %d pods with the CNI plugins".formatted(topology.pods().size()));
         if (source == NodeConfig.Intent.OPERATOR) {
             LabKubernetes.of(paths, lab.fabric()).awaitOperator(patience);
-            progress.print("the operator has placed all nodes; agents have joined by their tokens");
+            progress.print("the operator has deployed all nodes, and the agents have joined with" + " their service account tokens");
         }
     }
 
-    /** The last lines of each node whose pods do not reach all. */
+    /**
+     * Returns the reason and the last log lines of each unhealthy node, for use in error messages.
+     */
     static String logs(Lab lab) {
         var text = new StringBuilder();
         lab.notCarrying()
                 .forEach((node, why) -> {
-                    text.append("%n%s %s; its last lines:%n".formatted(node, why));
+                    text.append("%n%s %s; last log lines:%n".formatted(node, why));
                     lab.process(node)
                             .logTail(12)
                             .forEach(line -> text.append("    ").append(line).append('\n'));

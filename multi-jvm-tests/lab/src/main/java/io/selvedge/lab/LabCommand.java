@@ -25,12 +25,14 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** The command line of the lab. Needs root. */
+/**
+ * Implements {@code selvedge lab} and its subcommands, which manage a test fabric on the local host. Requires root.
+ */
 @Command(
         name = "lab",
         subcommands = {PodFaultCommands.Restart.class, PodFaultCommands.Reboot.class},
         description =
-                "A whole fabric on this machine, in network namespaces, to play with. Needs root.",
+                "Run a test fabric in network namespaces on this host. Requires root.",
         footer = {
             "  selvedge lab up -f examples/demo",
             "  selvedge lab cut edge1",
@@ -47,35 +49,35 @@ public final class LabCommand extends CommandGroup {
             scope = ScopeType.INHERIT,
             paramLabel = "NAME",
             defaultValue = LabSession.DEFAULT,
-            description = "Which lab; several can be up side by side (default: lab).")
+            description = "Name of the lab. Several labs can run at the same time (default: lab).")
     private String name = LabSession.DEFAULT;
 
     @Command(
-            description = "Build the lab from manifests and one Lab document, and start its nodes.",
+            description = "Create a lab from manifests and one Lab document, and start its nodes.",
             footer = {
                 "  selvedge lab up -f examples/demo",
                 "  selvedge lab up -f examples/demo --kubernetes"
             })
     int up(
-            @Option(names = "-f", required = true, paramLabel = "PATH", description = "The folder.")
+            @Option(names = "-f", required = true, paramLabel = "PATH", description = "Directory that contains the manifests and the Lab document.")
                     Path path,
             @Option(
                             names = "--kubernetes",
                             description = {
-                                "Keep the manifests in an API server, and run the nodes where the operator places their pods.",
-                                "The first time, Go builds one within ten minutes."
+                                "Store the manifests in a Kubernetes API server," + " and let the operator deploy the nodes.",
+                                "The first run builds the API server with Go, which" + " takes up to ten minutes."
                             })
                     boolean kubernetes,
             @Option(
                             names = "--no-operator",
                             description =
-                                    "With --kubernetes, start the nodes as on plain hosts: the API server only has the manifests.")
+                                    "With --kubernetes, start the nodes as plain host" + " processes and use the API server only to store" + " the manifests.")
                     boolean plain,
             @Option(
                             names = "--kubelet",
                             description = {
-                                "With such an API server, give each node a real kubelet and containerd:",
-                                "Helm installs the chart from the real images, and they run the lab's pods too."
+                                "Like --kubernetes, but run a real kubelet and" + " containerd on each node.",
+                                "Helm installs the chart with the real images, and" + " the kubelets also run the lab's pods."
                             })
                     boolean kubelet,
             @Option(
@@ -84,7 +86,7 @@ public final class LabCommand extends CommandGroup {
                             paramLabel = "TIME",
                             converter = DurationArgument.Patience.class,
                             description =
-                                    "Until all nodes have to carry (default: ${DEFAULT-VALUE}).")
+                                    "Time to wait for all nodes to become healthy" + " (default: ${DEFAULT-VALUE}).")
                     Duration patience) {
         var progress = new Progress(System.out);
         var session = LabSession.of(name, progress);
@@ -102,19 +104,21 @@ public final class LabCommand extends CommandGroup {
             progress.show(lab.snapshot().table());
             if (!carries) {
                 throw new LabException(
-                        "%s%nnot all nodes carry after %d s. The lab stays up, and on a busy machine may get there yet: selvedge doctor"
+                        ("%s%nnot all nodes are healthy after %d s. The lab is still" + " running and may just need more time on a busy host. Run" + " 'selvedge doctor' for details.")
                                 .formatted(LabBuilder.logs(lab), patience.toSeconds()));
             }
             return done(
-                    "packets pass between all pods that may talk",
-                    "from a pod to another: selvedge lab exec POD -- ping ADDRESS",
-                    "cut a node off and see what stands: selvedge lab cut NODE",
-                    "what happened, and why: selvedge history NODE",
-                    "to end it: selvedge lab down");
+                    "the lab is ready: all pods that are allowed to communicate can" + " reach each other",
+                    "to ping from a pod: selvedge lab exec POD -- ping ADDRESS",
+                    "to disconnect a node from the network: selvedge lab cut NODE",
+                    "to show a node's events and their causes: selvedge history NODE",
+                    "to remove the lab: selvedge lab down");
         }
     }
 
-    /** Takes the lab down when interrupted while waiting. */
+    /**
+     * Waits until all nodes are healthy, and removes the lab if the wait is interrupted.
+     */
     private static boolean awaitCarrying(Lab lab, LabSession session, Duration patience) {
         boolean waited = false;
         try {
@@ -130,7 +134,7 @@ public final class LabCommand extends CommandGroup {
 
     @Command(
             description =
-                    "What each node says of itself, the pods' addresses, the cuts, and clear-text packets seen.",
+                    "Show node status, pod addresses, network cuts and the number" + " of clear-text packets seen.",
             footer = {"  selvedge lab status", "  selvedge lab status --lab demo -o json"})
     int status(@Mixin OutputOption output) {
         var status = lab().snapshot();
@@ -140,18 +144,18 @@ public final class LabCommand extends CommandGroup {
 
     @Command(
             description = {
-                "Run a command in the network of a node or pod.",
-                "It ends as that command does, with its exit code."
+                "Run a command in the network namespace of a node or pod.",
+                "Exits with the exit code of the command."
             },
             footer = "  selvedge lab exec edge1 -- ip route")
     int exec(
-            @Parameters(index = "0", paramLabel = "NAME", description = "A node or pod.")
+            @Parameters(index = "0", paramLabel = "NAME", description = "Name of the node or pod.")
                     String target,
             @Parameters(
                             index = "1..*",
                             arity = "1..*",
                             paramLabel = "-- COMMAND",
-                            description = "What to run.")
+                            description = "Command to run, with its arguments.")
                     List<String> command)
             throws IOException, InterruptedException {
         var netns = lab().netns(target);
@@ -160,8 +164,8 @@ public final class LabCommand extends CommandGroup {
 
     @Command(
             description = {
-                "Ask the API server of a lab that was built with --kubernetes, or change what it has.",
-                "It ends as kubectl does, with its exit code."
+                "Run kubectl against the API server of a lab created with --kubernetes.",
+                "Exits with the exit code of kubectl."
             },
             footer = {
                 "  selvedge lab kubectl -- get communities",
@@ -171,7 +175,7 @@ public final class LabCommand extends CommandGroup {
             @Parameters(
                             arity = "1..*",
                             paramLabel = "-- ARGUMENT",
-                            description = "As kubectl takes them.")
+                            description = "Arguments to pass to kubectl.")
                     List<String> arguments)
             throws IOException, InterruptedException {
         return new ProcessBuilder(lab().kubectl(arguments)).inheritIO().start().waitFor();
@@ -179,8 +183,8 @@ public final class LabCommand extends CommandGroup {
 
     @Command(
             description = {
-                "Run a line of bash with the kubectl, helm and plugin of a lab that was built with --kubelet.",
-                "It ends as that line does, with its exit code."
+                "Run a bash command with kubectl, helm and the kubectl plugin set" + " up for a lab created with --kubelet.",
+                "Exits with the exit code of the command."
             },
             footer = {
                 "  selvedge lab shell 'kubectl selvedge images'",
@@ -189,7 +193,7 @@ public final class LabCommand extends CommandGroup {
     int shell(
             @Parameters(
                             paramLabel = "LINE",
-                            description = "What to run, in the folder of its values.yaml.")
+                            description = "Bash command line. It runs in the directory that" + " contains the lab's values.yaml.")
                     String line)
             throws IOException, InterruptedException {
         return new ProcessBuilder(lab().workstation(line)).inheritIO().start().waitFor();
@@ -197,20 +201,20 @@ public final class LabCommand extends CommandGroup {
 
     @Command(
             description = {
-                "Hand the authority changed manifests, and wait until the nodes carry them.",
-                "What it refuses is not left behind."
+                "Apply manifests to the lab and wait until the nodes have applied" + " the change.",
+                "If the authority rejects the change, the previous manifests are restored."
             },
             footer = {
                 "  selvedge lab apply -f community.yaml",
                 "  selvedge lab apply --delete community.yaml"
             })
     int apply(
-            @Option(names = "-f", paramLabel = "PATH", description = "A file or a folder.")
+            @Option(names = "-f", paramLabel = "PATH", description = "Manifest file or directory to apply.")
                     @Nullable Path path,
             @Option(
                             names = "--delete",
                             paramLabel = "NAME",
-                            description = "Remove a file that was applied, or one KIND/NAME.")
+                            description = "Delete a previously applied file, or a single object" + " given as KIND/NAME.")
                     @Nullable String delete,
             @Option(
                             names = "--timeout",
@@ -218,7 +222,7 @@ public final class LabCommand extends CommandGroup {
                             paramLabel = "TIME",
                             converter = DurationArgument.Patience.class,
                             description =
-                                    "How long to wait; 0 for nobody (default: ${DEFAULT-VALUE}).")
+                                    "Time to wait for the nodes, or 0 to not wait" + " (default: ${DEFAULT-VALUE}).")
                     Duration patience)
             throws IOException, InterruptedException {
         var lab = lab();
@@ -236,35 +240,35 @@ public final class LabCommand extends CommandGroup {
         var next = new ArrayList<>(draft.edits());
         next.addAll(draft.notes());
         next.addAll(outcome.problems());
-        next.add("who carries it, and how soon: selvedge convergence " + outcome.change());
+        next.add("to show which nodes applied the change and how long it took: selvedge convergence " + outcome.change());
         return done(outcome.says(), next.toArray(String[]::new));
     }
 
     @Command(
             description = {
-                "Add an edge to the lab while it runs, as one adds a machine anywhere: it is declared,",
-                "invited, joins with keys of its own, and starts. It has one pod, NODE-a."
+                "Add an edge node to the running lab.",
+                "Like a real host, the node is declared and invited, joins with its" + " own keys, and starts. It gets one pod, named NODE-a."
             },
             footer = "  selvedge lab add edge5 --site plant-a --community line-1")
     int add(
-            @Parameters(paramLabel = "NODE", description = "Its name, new here.") String node,
+            @Parameters(paramLabel = "NODE", description = "Name of the new node.") String node,
             @Option(
                             names = "--site",
                             required = true,
                             paramLabel = "SITE",
-                            description = "On whose LAN it is.")
+                            description = "Site whose LAN the node is attached to.")
                     String site,
             @Option(
                             names = "--community",
                             paramLabel = "NAME",
-                            description = "With whose members its pods may talk; of several, each.")
+                            description = "Community to add the node to. Can be repeated.")
                     @Nullable List<String> communities,
             @Option(
                             names = "--timeout",
                             defaultValue = "90s",
                             paramLabel = "TIME",
                             converter = DurationArgument.Patience.class,
-                            description = "Until it has to carry (default: ${DEFAULT-VALUE}).")
+                            description = "Time to wait for the node to become healthy (default:" + " ${DEFAULT-VALUE}).")
                     Duration patience)
             throws IOException, InterruptedException {
         var progress = new Progress(System.out);
@@ -275,20 +279,20 @@ public final class LabCommand extends CommandGroup {
         var lab = machines(progress).add(node, site, joined, patience);
         progress.show(lab.snapshot().table());
         return done(
-                "%s is a node, and its pods reach all that they may".formatted(node),
-                "from its pod to another: selvedge lab exec %s-a -- ping ADDRESS".formatted(node),
-                "if it is stolen, end its keys: selvedge revoke " + node,
-                "to be rid of it: selvedge lab remove " + node);
+                "added node %s; its pods can reach all allowed peers".formatted(node),
+                "to ping from its pod: selvedge lab exec %s-a -- ping ADDRESS".formatted(node),
+                "to revoke its keys, as you would for a stolen host: selvedge revoke " + node,
+                "to remove it: selvedge lab remove " + node);
     }
 
     @Command(
             description =
-                    "Take a node out of the lab while it runs: its keys, manifest and machine.",
+                    "Remove a node from the running lab: revoke its keys and delete" + " its manifest and host.",
             footer = "  selvedge lab remove edge5")
-    int remove(@Parameters(paramLabel = "NODE", description = "Which one.") String node)
+    int remove(@Parameters(paramLabel = "NODE", description = "Name of the node to remove.") String node)
             throws IOException, InterruptedException {
         machines(new Progress(System.out)).remove(node);
-        return done("%s is gone, and no node believes its keys any more".formatted(node));
+        return done("removed node %s and revoked its keys".formatted(node));
     }
 
     private LabMachines machines(Progress progress) {
@@ -296,29 +300,29 @@ public final class LabCommand extends CommandGroup {
     }
 
     @Command(
-            description = "Pull a cable: of a node or site from another, or from everything.",
+            description = "Disconnect a node or site from another one, or from the whole network.",
             footer = {"  selvedge lab cut edge1", "  selvedge lab cut plant-a plant-b"})
     int cut(
-            @Parameters(paramLabel = "A", description = "A node or site.") String a,
+            @Parameters(paramLabel = "A", description = "Node or site to disconnect.") String a,
             @Parameters(
                             arity = "0..1",
                             paramLabel = "B",
-                            description = "From which other; else from everything.")
+                            description = "Node or site to disconnect A from (default: the whole" + " network).")
                     @Nullable String b) {
         lab().cut(Cut.of(a, b));
         return done(
-                "%s is cut from %s".formatted(a, b == null ? "everything" : b),
-                "see what stands without it: selvedge lab status",
-                "to put the cable back: selvedge lab heal " + (b == null ? a : a + " " + b));
+                "disconnected %s from %s".formatted(a, b == null ? "the whole network" : b),
+                "to see the effect on the tunnels: selvedge lab status",
+                "to reconnect: selvedge lab heal " + (b == null ? a : a + " " + b));
     }
 
     @Command(
-            description = "Put a cable back; without names, all of them.",
+            description = "Undo a network cut, or all cuts if no names are given.",
             footer = {"  selvedge lab heal", "  selvedge lab heal plant-a plant-b"})
     int heal(
-            @Parameters(arity = "0..1", paramLabel = "A", description = "As it was cut.")
+            @Parameters(arity = "0..1", paramLabel = "A", description = "First node or site, as given to 'selvedge lab cut'.")
                     @Nullable String a,
-            @Parameters(arity = "0..1", paramLabel = "B", description = "As it was cut.")
+            @Parameters(arity = "0..1", paramLabel = "B", description = "Second node or site, as given to 'selvedge lab cut'.")
                     @Nullable String b) {
         var lab = lab();
         var cut = lab.cuts();
@@ -328,46 +332,46 @@ public final class LabCommand extends CommandGroup {
             lab.heal(Cut.of(a, b));
         }
         if (cut.isEmpty()) {
-            return done("all cables are as they were: none was cut");
+            return done("nothing to reconnect: the lab has no network cuts");
         }
         return done(
                 a == null
-                        ? "all cables are back: " + LabStatus.listed(cut)
-                        : "%s has its cable back".formatted(a),
-                "tunnels over it carry within seconds: selvedge lab status");
+                        ? "removed all network cuts: " + LabStatus.listed(cut)
+                        : "reconnected %s".formatted(a),
+                "the affected tunnels recover within seconds; to check: selvedge lab status");
     }
 
     @Command(
-            description = "Kill a node's JVM (SIGKILL); its IKE daemon lives on.",
+            description = "Kill a node's JVM with SIGKILL. Its IKE daemon keeps running.",
             footer = "  selvedge lab kill edge1")
-    int kill(@Parameters(paramLabel = "NODE", description = "Which one.") String node) {
+    int kill(@Parameters(paramLabel = "NODE", description = "Name of the node.") String node) {
         lab().process(node).kill();
         return done(
-                "the JVM of %s is dead, and its tunnels carry on".formatted(node),
+                "killed the JVM of %s; its tunnels stay up".formatted(node),
                 "to start it again: selvedge lab start " + node);
     }
 
     @Command(
-            description = "Start a node's JVM again, and wait until it answers.",
+            description = "Start a node's JVM again and wait until it responds.",
             footer = "  selvedge lab start edge1")
-    int start(@Parameters(paramLabel = "NODE", description = "Which one.") String node) {
+    int start(@Parameters(paramLabel = "NODE", description = "Name of the node.") String node) {
         var lab = lab();
         lab.process(node).boot();
         lab.awaitAnswer(node, STARTED);
         return done(
-                "%s runs, and answers".formatted(node),
-                "its tunnels carry within seconds: selvedge lab status");
+                "started %s; the node is responding".formatted(node),
+                "its tunnels become healthy within seconds; to check: selvedge lab status");
     }
 
     @Command(
-            description = "End all processes of the lab and remove all of it.",
+            description = "Stop all processes of the lab and delete its network namespaces and files.",
             footer = "  selvedge lab down")
     int down() {
         if (LabSession.isOwned(paths())) {
-            throw new LabException("another process is at work on it; end that first (Ctrl-C)");
+            throw new LabException("another process is still building this lab or running the demo in it;" + " stop that process first (Ctrl-C)");
         }
         Lab.down(paths());
-        return done("the lab '%s' is gone from this machine".formatted(name));
+        return done("removed lab '%s'".formatted(name));
     }
 
     private LabPaths paths() {

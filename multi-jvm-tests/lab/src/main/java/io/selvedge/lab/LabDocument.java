@@ -25,8 +25,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code selvedge.io/v1alpha1 Lab} document, read strictly. Every mistake is reported at once,
- * each with file, line, field and fix.
+ * Parses and validates the {@code selvedge.io/v1alpha1 Lab} document, which describes a lab's sites, nodes and pods. Unknown fields are rejected. All errors are reported together, each with its file, line, field and a suggested fix.
  */
 final class LabDocument {
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?");
@@ -44,12 +43,16 @@ final class LabDocument {
         return new LabDocument().read(document);
     }
 
-    /** Something that is read, or has a fault. */
+    /**
+     * A parsing step that returns a value or fails with a {@link ManifestFault}.
+     */
     private interface Reading<T> {
         T read() throws ManifestFault;
     }
 
-    /** Notes a fault and gives null, so that a person sees all at once. */
+    /**
+     * Runs a parsing step. If the step fails, records the error and returns null, so that all errors can be reported together.
+     */
     private <T> @Nullable T noted(Reading<T> reading) {
         try {
             return reading.read();
@@ -82,13 +85,13 @@ final class LabDocument {
 
     private List<LabTopology.Site> inhabited(YamlField field) throws ManifestFault {
         if (sites.isEmpty()) {
-            throw field.fault("is empty", "write at least one site with one node");
+            throw field.fault("is empty", "add at least one site with one node");
         }
         for (var site : sites) {
             if (nodes.stream().noneMatch(node -> node.site().equals(site.name()))) {
                 throw field.fault(
-                        "'%s' has no node".formatted(site.name()),
-                        "put one there or remove the site");
+                        "site '%s' has no nodes".formatted(site.name()),
+                        "add a node to the site or remove the site");
             }
         }
         return sites;
@@ -105,14 +108,14 @@ final class LabDocument {
         var site = new LabTopology.Site(name, Objects.requireNonNullElse(nat, Nat.NONE), subnet);
         for (var other : sites) {
             if (other.name().equals(name)) {
-                problem(entry, "name", "another site is '%s'".formatted(name), "choose another");
+                problem(entry, "name", "site name '%s' is already in use".formatted(name), "choose another name");
             }
             if (other.subnet().overlaps(subnet) && !(site.nat() && other.nat())) {
                 problem(
                         entry,
                         "subnet",
-                        "%s overlaps that of %s".formatted(subnet, other.name()),
-                        "only NAT sites may: take another prefix");
+                        "%s overlaps the subnet of site %s".formatted(subnet, other.name()),
+                        "choose another subnet, because subnets may overlap only if" + " both sites are behind NAT");
             }
         }
         sites.add(site);
@@ -122,8 +125,8 @@ final class LabDocument {
         var subnet = Literals.cidr(field).value();
         if (subnet.isV6() || subnet.length() > 29 || subnet.overlaps(TRANSFER)) {
             throw field.fault(
-                    subnet + " does not serve",
-                    "take an IPv4 prefix of at most 29 bits outside %s (the WAN's own)"
+                    subnet + " cannot be used as a site subnet",
+                    ("use an IPv4 subnet of size /29 or larger outside %s, which is" + " reserved for the lab's WAN")
                             .formatted(TRANSFER));
         }
         return subnet;
@@ -143,27 +146,27 @@ final class LabDocument {
             problem(
                     entry,
                     "site",
-                    "no site is '%s'".formatted(site),
-                    "take one of " + sites.stream().map(LabTopology.Site::name).toList());
+                    "site '%s' not found".formatted(site),
+                    "use one of " + sites.stream().map(LabTopology.Site::name).toList());
         } else if (!there.get().subnet().contains(address)
                 || address.equals(there.get().subnet().base())
                 || address.equals(there.get().gateway())) {
             problem(
                     entry,
                     "address",
-                    "%s is not free in %s".formatted(address, there.get().subnet()),
-                    "take one after its gateway " + there.get().gateway());
+                    "%s is not a usable host address in %s".formatted(address, there.get().subnet()),
+                    "use an address in the subnet above the gateway address " + there.get().gateway());
         }
         for (var other : nodes) {
             if (other.site().equals(site) && other.address().equals(address)) {
-                problem(entry, "address", "%s has it".formatted(other.name()), "take another");
+                problem(entry, "address", "the address is already used by node %s".formatted(other.name()), "choose another address");
             }
             if (sites.stream().anyMatch(one -> one.name().equals(other.name()))
                     && other.site().equals(site)) {
                 problem(
                         entry,
                         "site",
-                        "node %s and its site have one name, so it must be alone there"
+                        ("node %s has the same name as a site, so it must be the" + " only node at its site")
                                 .formatted(other.name()),
                         "rename the site");
             }
@@ -183,8 +186,8 @@ final class LabDocument {
             problem(
                     entry,
                     "node",
-                    "no node is '%s'".formatted(node),
-                    "take one of " + nodes.stream().map(LabTopology.Node::name).toList());
+                    "node '%s' not found".formatted(node),
+                    "use one of " + nodes.stream().map(LabTopology.Node::name).toList());
         }
         pods.add(new LabTopology.Pod(name, node));
     }
@@ -192,29 +195,30 @@ final class LabDocument {
     private void unused(YamlField entry, String name) {
         var against = against(name, nodes, pods);
         if (against != null) {
-            problem(entry, "name", against, "choose another");
+            problem(entry, "name", against, "choose another name");
         }
     }
 
     /**
-     * What speaks against a name for one more node or pod; null when nothing does. They share one
-     * space of names: both are names of namespaces.
+     * Returns the reason why a name cannot be used for a new node or pod, or null if it can be used. A node and a pod must not share a name, because both names become network namespace names.
      */
     static @Nullable String against(
             String name, List<LabTopology.Node> nodes, List<LabTopology.Pod> pods) {
         if (!NAME.matcher(name).matches()) {
-            return "'%s' is not a name".formatted(name);
+            return "'%s' is not a valid name".formatted(name);
         }
         if (name.equals(LabTopology.WAN) || name.startsWith("box-")) {
-            return "'%s' is the lab's own".formatted(name);
+            return "'%s' is reserved for the lab's routers".formatted(name);
         }
         boolean taken =
                 nodes.stream().anyMatch(node -> node.name().equals(name))
                         || pods.stream().anyMatch(pod -> pod.name().equals(name));
-        return taken ? "'%s' is taken".formatted(name) : null;
+        return taken ? "'%s' is taken by another node or pod".formatted(name) : null;
     }
 
-    /** A document that says the same: JSON, which is YAML. */
+    /**
+     * Serializes a topology as a Lab document. The output is JSON, which is also valid YAML.
+     */
     static String text(String lab, LabTopology topology) {
         var sites = new ArrayList<Map<String, Object>>();
         for (var site : topology.sites()) {
@@ -276,7 +280,7 @@ final class LabDocument {
             }
         }
         throw field.fault(
-                "'%s' is no kind of NAT".formatted(word), "write one of " + List.of(Nat.values()));
+                "'%s' is not a valid NAT type".formatted(word), "use one of " + List.of(Nat.values()));
     }
 
     private static List<YamlField> items(@Nullable YamlField list) throws ManifestFault {
@@ -293,7 +297,7 @@ final class LabDocument {
         var text = field.text();
         if (!NAME.matcher(text).matches()) {
             throw field.fault(
-                    "'%s' is not a name".formatted(text),
+                    "'%s' is not a valid name".formatted(text),
                     "use at most 40 lower-case letters, digits and hyphens");
         }
         return text;
@@ -307,7 +311,7 @@ final class LabDocument {
             throws ManifestFault {
         var field = document.get(name, name + ": " + wanted);
         if (!field.text().equals(wanted)) {
-            throw field.fault("'" + field.text() + "' is not known", "write " + wanted);
+            throw field.fault("'" + field.text() + "' is not supported", "use " + wanted);
         }
         return wanted;
     }

@@ -6,7 +6,9 @@ import io.selvedge.cli.support.CommandException;
 import io.selvedge.cli.support.ExitCode;
 import org.jspecify.annotations.Nullable;
 
-/** The lab cannot do what was asked; the message says why and what to do next. */
+/**
+ * Thrown when a lab operation fails. The message gives the cause and, where possible, the next step.
+ */
 public final class LabException extends CommandException {
     public LabException(String message) {
         this(message, null);

@@ -13,20 +13,22 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives each machine of a lab a real kubelet and containerd. Selvedge is {@linkplain ChartInstall
- * installed} from its images, and they start all: the cloud's pod, in it the operator, by that the
- * agents, which join by their tokens, and the lab's pods.
+ * Runs a real kubelet and containerd on each lab host. Selvedge is {@linkplain ChartInstall installed} from its container images. The kubelets start the cloud pod, which contains the operator, then the agent pods that the operator creates, and the lab's test pods. The agents join with their service account tokens.
  */
 record LabKubelets(LabPaths paths, Lab lab) {
 
     private static final String SCRIPT = "multi-jvm-tests/kubernetes/machine";
 
-    /** Whether a lab has them. */
+    /**
+     * Returns whether the lab runs real kubelets.
+     */
     static boolean areIn(LabPaths paths) {
         return Files.exists(paths.root().resolve("images.tar"));
     }
 
-    /** Until all have their images, and Kubernetes knows them; nothing of Selvedge is on any. */
+    /**
+     * Boots all hosts, and waits until they have loaded the container images and their kubelets have reported to the API server. Selvedge is not yet installed on any host.
+     */
     void up() throws IOException {
         Exec.must(script(), "image", paths.root().toString());
         var kubernetes = LabKubernetes.of(paths, lab.fabric());
@@ -39,7 +41,9 @@ record LabKubelets(LabPaths paths, Lab lab) {
         kubernetes.awaitKubelets();
     }
 
-    /** Starts a machine, and returns at once. */
+    /**
+     * Starts containerd and the kubelet of a lab host, without waiting for them to become ready.
+     */
     void boot(String node) throws IOException {
         var command =
                 List.of(
@@ -65,7 +69,7 @@ record LabKubelets(LabPaths paths, Lab lab) {
     }
 
     /**
-     * Has the kubelets start the lab's pods, and gives their networks the names that the lab knows.
+     * Starts the lab's test pods through the kubelets, and registers each pod's network namespace under the name that the lab uses for it.
      */
     void pods(Duration patience) {
         for (var pod : lab.topology().pods()) {
@@ -86,7 +90,7 @@ spec:
             var netns = paths.netns(pod.name()).name();
             if (!Await.until(patience, () -> processOf(netns).isPresent())) {
                 throw new LabException(
-                        "the pod %s does not run after %d s%n%s%s"
+                        "pod %s is not running after %d s%n%s%s"
                                 .formatted(
                                         pod.name(),
                                         patience.toSeconds(),
@@ -121,7 +125,9 @@ spec:
                 .findFirst();
     }
 
-    /** What the last container of Selvedge on a machine wrote; null before there was any. */
+    /**
+     * Returns the log file of the most recent Selvedge container on a host, or null if no such container has run yet.
+     */
     static @Nullable Path lastLog(Path machine) throws IOException {
         var pods = machine.resolve("pods");
         if (Files.notExists(pods)) {
@@ -134,7 +140,9 @@ spec:
         }
     }
 
-    /** Once all processes of the lab have ended. */
+    /**
+     * Cleans up after the kubelets. Call this method after all processes of the lab have exited.
+     */
     static void tidy(LabPaths paths) {
         if (areIn(paths)) {
             Exec.run(List.of(script(), "tidy", paths.root().toString()), "");

@@ -19,15 +19,16 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The API server of a lab, and its etcd, in the network of the node that publishes. They end with
- * the lab, as all does that runs in its namespaces.
+ * Runs the Kubernetes API server and etcd of a lab in the network namespace of the authority node. Like all processes in the lab's namespaces, they are killed when the lab is removed.
  */
 final class LabKubernetes {
     static final int PORT = 6443;
     private static final int ETCD_PORT = 2379;
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-    /** The kinds that come with the chart. */
+    /**
+     * The custom resource kinds that the Selvedge Helm chart installs.
+     */
     static final Set<String> OURS = Set.of("Fabric", "Community", "Cluster");
 
     private final ControlPlaneCommands commands;
@@ -42,20 +43,23 @@ final class LabKubernetes {
         this.ranges = paths.kubernetes().resolve("service-cidrs");
     }
 
-    /** That of a lab which was built with one. */
+    /**
+     * Returns the Kubernetes control plane of a lab.
+     * @throws LabException if the lab was created without Kubernetes
+     */
     static LabKubernetes of(LabPaths paths, Fabric fabric) {
         if (Files.notExists(paths.kubernetes())) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "the lab '%s' has no Kubernetes: its manifests stand in %s; 'selvedge lab up --kubernetes' builds one that has"
+                    ("lab '%s' has no Kubernetes API server and reads its manifests" + " from %s; create a lab that has one with 'selvedge lab up" + " --kubernetes'")
                             .formatted(paths.lab(), paths.intent()));
         }
         return new LabKubernetes(paths, fabric.authority());
     }
 
     /**
-     * Starts it, and has it know the lab's manifests and the node that reads them; a bare one, only
-     * what is none of Selvedge's.
+     * Starts the API server, applies the lab's manifests, and creates credentials for the authority node.
+     * @param bare whether to leave Selvedge uninstalled and apply only the manifests that do not use its custom resources
      */
     static void up(LabPaths paths, String node, boolean bare) {
         try {
@@ -73,22 +77,26 @@ final class LabKubernetes {
                 kubernetes.fill(paths);
             }
         } catch (IOException failed) {
-            throw new LabException("cannot start Kubernetes: " + failed.getMessage(), failed);
+            throw new LabException("failed to start Kubernetes: " + failed.getMessage(), failed);
         }
     }
 
-    /** Starts the API server and its store, anew or again; it answers within seconds. */
+    /**
+     * Starts or restarts the API server and etcd. Returns immediately; the API server responds within seconds.
+     */
     void start() throws IOException {
         start(commands.etcd());
         var server = commands.apiServer();
-        server.add("--bind-address=0.0.0.0"); // of the lab's own network, for its kubelets
+        server.add("--bind-address=0.0.0.0"); // lab network only, for the kubelets
         if (Files.exists(ranges)) {
             server.add("--service-cluster-ip-range=" + Files.readString(ranges));
         }
         start(server);
     }
 
-    /** Has pods placed as in a cluster that was installed; agents have yet to join. */
+    /**
+     * Configures the operator to deploy the nodes as pods, as in a real installation. Deletes the enrollment of all nodes except the authority, so that the agents have to join.
+     */
     void operate(LabPaths paths, Lab lab) throws IOException {
         expectKubelets(lab);
         must("apply", "-f", checkout().resolve("deploy/chart/operator").toString());
@@ -139,7 +147,9 @@ final class LabKubernetes {
         }
     }
 
-    /** Ends both as a crash would. What was stored stays. */
+    /**
+     * Kills the API server and etcd to simulate a crash. The data in etcd is preserved.
+     */
     void kill() throws IOException {
         for (var command : List.of(commands.apiServer(), commands.etcd())) {
             long pid = Long.parseLong(Files.readString(file(command, ".pid")));
@@ -150,7 +160,9 @@ final class LabKubernetes {
         }
     }
 
-    /** The command that runs kubectl, as one who may do everything. */
+    /**
+     * Returns the command line that runs kubectl as cluster administrator.
+     */
     List<String> kubectl(List<String> arguments) {
         return netns.enter(commands.kubectl(arguments));
     }
@@ -171,7 +183,9 @@ final class LabKubernetes {
         return !Manifests.read(paths.intent()).names("IPPool").isEmpty();
     }
 
-    /** The files of the lab's manifests that have such kinds alone. */
+    /**
+     * Applies each of the lab's manifest files in which all objects have a kind that the predicate accepts.
+     */
     void apply(LabPaths paths, Predicate<String> kinds) {
         Manifests.read(paths.intent())
                 .files()
@@ -223,7 +237,7 @@ final class LabKubernetes {
         try {
             return KubernetesPrograms.find(checkout(), more);
         } catch (IOException | KubernetesPrograms.Unavailable none) {
-            throw new LabException("no Kubernetes: " + none.getMessage(), none);
+            throw new LabException("cannot run Kubernetes: " + none.getMessage(), none);
         }
     }
 

@@ -20,11 +20,12 @@ import java.util.List;
 import java.util.SortedSet;
 
 /**
- * Machines that come to a lab that runs, and go. What fails in between stays to be looked at, and
- * {@link #remove} takes it away.
+ * Adds edge hosts to a running lab and removes them. If adding a host fails partway, the partial host is left in place for inspection, and {@link #remove} deletes it.
  */
 final class LabMachines {
-    /** For the authority to say that keys are revoked. */
+    /**
+     * The time to wait for the authority to confirm that a node's keys are revoked.
+     */
     private static final Duration DECIDED = Duration.ofMinutes(1);
 
     private final LabPaths paths;
@@ -39,7 +40,9 @@ final class LabMachines {
         this.progress = progress;
     }
 
-    /** Adds an edge, with a pod, and waits until its packets pass to all that it may talk to. */
+    /**
+     * Adds an edge node with one pod, and waits until its tunnels to all allowed peers are healthy.
+     */
     Lab add(String name, String site, SortedSet<String> communities, Duration patience)
             throws IOException, InterruptedException {
         var topology = lab.topology().with(name, site);
@@ -59,19 +62,20 @@ final class LabMachines {
                         site,
                         "",
                         EdgeManifests.of(place).communitiesOf(name));
-        // In this order, and the other way round below: each node of a lab is one of its fabric.
+        // Write the fabric before the topology (and the reverse in remove), so that every node in
+        // the topology is always a member of the fabric.
         lab.fabric().with(member).write(paths.fabric());
         write(topology);
-        progress.print("%s is declared, in %s".formatted(name, member.communities()));
+        progress.print("declared node %s with Communities %s".formatted(name, member.communities()));
 
         new LabNetwork(paths, topology).plug(node);
-        progress.print("%s is plugged in at %s, as %s".formatted(name, site, node.address()));
+        progress.print("attached %s to site %s with address %s".formatted(name, site, node.address()));
         progress.print(new JoiningHost(paths, lab.fabric().authority(), name).join());
 
         NodeConfig.write(paths, name, NodeConfig.Intent.NOWHERE);
         new NodeProcess(paths, name).start();
         new Pods(paths).makeOn(name, topology, patience);
-        progress.print("%s runs, with its pod".formatted(name));
+        progress.print("started %s and its pod".formatted(name));
         var grown = lab.anew();
         var says = grown.awaitAnswer(name, patience);
         lab.fabric()
@@ -85,15 +89,14 @@ final class LabMachines {
                 .write(paths.fabric());
         if (!Await.until(patience, () -> silence(grown, name).isEmpty())) {
             throw new LabException(
-                    "%s is a node, but after %d s not all packets pass: %s"
+                    ("node %s was added, but not all of its tunnels are healthy" + " after %d s: %s")
                             .formatted(name, patience.toSeconds(), silence(grown, name)));
         }
         return lab.anew();
     }
 
     /**
-     * Between whom and a node packets do not pass yet. Its peers know of it before it runs, and so
-     * none is forgotten.
+     * Describes each connection to or from a node that is not healthy yet. The peers learn of the node before it starts, so their statuses already list all expected tunnels.
      */
     private static List<String> silence(Lab lab, String name) {
         var silence = new ArrayList<String>();
@@ -103,21 +106,23 @@ final class LabMachines {
                     if (tunnel != null && !tunnel.health().equals("carries")) {
                         silence.add("from %s: %s".formatted(node, tunnel.health()));
                     } else if (node.equals(name) && (says == null || !says.isWell())) {
-                        silence.add("from it: " + (says == null ? "no answer" : says.health()));
+                        silence.add("from the new node: " + (says == null ? "no response" : says.health()));
                     }
                 });
         return silence;
     }
 
-    /** Takes a machine out for good: its keys end, and no manifest has it any more. */
+    /**
+     * Permanently removes a host from the lab, revokes its keys and deletes it from the manifests.
+     */
     void remove(String name) throws IOException, InterruptedException {
         var node = lab.machine(name);
         if (name.equals(lab.fabric().authority())) {
-            throw new LabException(name + " rules the fabric; 'selvedge lab down' ends all of it");
+            throw new LabException("cannot remove " + name + " because it runs the authority; to remove the whole lab, run 'selvedge" + " lab down'");
         }
         if (lab.topology().nodesOf(node.site()).size() == 1) {
             throw new LabException(
-                    "%s is alone at its site, which a lab keeps; 'selvedge lab kill %s' ends its JVM"
+                    ("cannot remove %s because it is the only node at its site; to" + " stop its JVM instead, run 'selvedge lab kill %s'")
                             .formatted(name, name));
         }
         for (var cut : lab.cuts()) {
@@ -138,7 +143,9 @@ final class LabMachines {
         Lab.delete(paths.node(name));
     }
 
-    /** Nobody is waited for: the machine that it is about is yet to come, or gone. */
+    /**
+     * Applies a manifest change without waiting for the nodes, because the affected host does not exist yet or has already been removed.
+     */
     private void change(FolderChange change) throws IOException, InterruptedException {
         new Rollout(
                         RolloutObserver.on(place.socket()),

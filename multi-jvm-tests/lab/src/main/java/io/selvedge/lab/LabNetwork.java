@@ -9,8 +9,7 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The namespaces of a lab and the cables between them: made from a topology, removed by name, with
- * every process inside.
+ * Creates the network namespaces and veth links of a lab from its topology. Also deletes the namespaces by name and kills all processes in them.
  */
 final class LabNetwork {
     private final LabPaths paths;
@@ -43,7 +42,9 @@ final class LabNetwork {
         topology.nodes().forEach(this::node);
     }
 
-    /** Plugs in one more machine of the topology. */
+    /**
+     * Creates the network namespace of a host and attaches it to the LAN of its site.
+     */
     void plug(LabTopology.Node node) {
         var site = topology.siteOf(node);
         Exec.must("ip", "netns", "add", paths.netns(node.name()).name());
@@ -53,8 +54,7 @@ final class LabNetwork {
     }
 
     /**
-     * Pulls a machine's cable for good. Its namespace can outlive its name for minutes, as long as
-     * the kernel has something to say for a process that is dead.
+     * Deletes the veth link of a host. Deleting the namespace is not enough, because the kernel keeps it for minutes while sockets of killed processes still have data to send.
      */
     void unplug(LabTopology.Node node) {
         var box = paths.netns(topology.siteOf(node).box()).name();
@@ -65,7 +65,9 @@ final class LabNetwork {
         return cable(topology.siteOf(node).box(), topology.port(node), node.name(), "eth0");
     }
 
-    /** What the bridge of its site is told of a node's cable. */
+    /**
+     * Returns the ip(8) commands that attach a node's veth link to the bridge of its site.
+     */
     private List<String> plugged(LabTopology.Node node) {
         var port = topology.port(node);
         return List.of("link set %s master lan".formatted(port), "link set %s up".formatted(port));
@@ -103,7 +105,7 @@ final class LabNetwork {
         }
 
         routes(box, lines);
-        // What crosses the bridge is the LAN's affair, not the router's filter.
+        // Bridged LAN traffic must not pass through the gateway's IP firewall.
         box.run("sysctl", "-qw", "net.bridge.bridge-nf-call-iptables=0");
         if (site.nat()) {
             box.nft(
@@ -116,7 +118,9 @@ final class LabNetwork {
         }
     }
 
-    /** Takes the box's uplink, and gives it another one that leads here. */
+    /**
+     * Inserts a carrier-grade NAT between a site's gateway and the WAN router. The carrier NAT takes over the gateway's uplink, and the gateway gets a new uplink to the carrier NAT.
+     */
     private void carrier(LabTopology.Site site) {
         var box = paths.netns(site.box());
         var outer = paths.netns(site.carrier());
@@ -174,22 +178,24 @@ final class LabNetwork {
     }
 
     /**
-     * Ends every process in the lab's namespaces, and then the namespaces. Repeating it is fine.
+     * Kills every process in the lab's network namespaces and then deletes the namespaces. Idempotent.
      */
     static void down(LabPaths paths) {
         end(Netns.startingWith(paths.namespacePrefix()));
     }
 
-    /** The same with some of them. */
+    /**
+     * Kills every process in the given network namespaces and then deletes the namespaces.
+     */
     static void end(List<Netns> namespaces) {
         long deadline = System.nanoTime() + Duration.ofSeconds(10).toNanos();
         var left = kill(namespaces);
         while (!left.isEmpty() && System.nanoTime() < deadline) {
-            LockSupport.parkNanos(Duration.ofMillis(20).toNanos()); // until the kernel has reaped
+            LockSupport.parkNanos(Duration.ofMillis(20).toNanos()); // wait for the processes to exit
             left = kill(namespaces);
         }
         if (!left.isEmpty()) {
-            throw new LabException("these processes of the lab do not end: " + left);
+            throw new LabException("these lab processes did not exit after SIGKILL: " + left);
         }
         for (var one : namespaces) {
             var _ = one.etc().toFile().delete();

@@ -13,15 +13,15 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Where a lab of a name keeps its files and what its namespaces are called. Short, because the
- * paths of Unix sockets end at 107 bytes. A name has no hyphen, so that no lab's namespaces look
- * like another's.
+ * The file locations and network namespace names of one lab. Paths are kept short because a Unix socket path is limited to 107 bytes. A lab name cannot contain a hyphen, so that the namespace prefix of one lab never matches the namespaces of another.
  */
 record LabPaths(Path base, String lab) {
     private static final Path BASE = Path.of("/run/selvedge-lab");
     private static final String FABRIC = "fabric.json";
 
-    /** Who the node that publishes is, for the lab's API server. */
+    /**
+     * The user name with which the authority node authenticates to the lab's API server.
+     */
     static final String CLOUD = "cloud";
 
     private static final Pattern NAME = Pattern.compile("[a-z][a-z0-9]{0,11}");
@@ -30,9 +30,7 @@ record LabPaths(Path base, String lab) {
         if (!NAME.matcher(lab).matches()) {
             throw new LabException(
                     ExitCode.USAGE,
-                    "'%s' cannot name a lab; use up to 12 lower-case letters and digits, a letter"
-                                    .formatted(lab)
-                            + " first");
+                    ("'%s' is not a valid lab name; use up to 12 lower-case letters" + " and digits, starting with a letter").formatted(lab));
         }
     }
 
@@ -44,7 +42,9 @@ record LabPaths(Path base, String lab) {
         return base.resolve(lab);
     }
 
-    /** The names of all labs that are up beside this one. */
+    /**
+     * Returns the names of all other running labs.
+     */
     List<String> others() {
         try (var labs = Files.list(base)) {
             return labs.filter(each -> Files.exists(each.resolve(FABRIC)))
@@ -65,7 +65,9 @@ record LabPaths(Path base, String lab) {
         return root().resolve(FABRIC);
     }
 
-    /** The process that is at work on the lab: building it, or running the demo on it. */
+    /**
+     * Returns the file that contains the id of the process that is building the lab or running the demo in it.
+     */
     Path owner() {
         return root().resolve("owner");
     }
@@ -78,32 +80,44 @@ record LabPaths(Path base, String lab) {
         return root().resolve("intent");
     }
 
-    /** Of the lab's API server, where it has one. */
+    /**
+     * Returns the directory of the lab's Kubernetes control plane, which exists only if the lab has one.
+     */
     Path kubernetes() {
         return root().resolve("kubernetes");
     }
 
-    /** By which the node that publishes asks it. */
+    /**
+     * Returns the kubeconfig with which the authority node connects to the lab's API server.
+     */
     Path kubeconfig() {
         return new ClusterFolder(kubernetes(), 0).kubeconfig(CLOUD);
     }
 
-    /** The offline root's: no node sees it. */
+    /**
+     * Returns the directory of the offline root key, which no node uses.
+     */
     Path offlineRoot() {
         return root().resolve("root");
     }
 
-    /** Where the authority keeps its signing key and its state. */
+    /**
+     * Returns the directory in which the authority stores its signing key and its state.
+     */
     Path authority(String node) {
         return node(node).resolve("authority");
     }
 
-    /** Where it reads the public keys of nodes. */
+    /**
+     * Returns the directory from which the authority reads the public keys of nodes.
+     */
     Path registrations(String node) {
         return new AuthorityFolder(authority(node)).registrations();
     }
 
-    /** Where it keeps what it decided. */
+    /**
+     * Returns the settings of the H2 journal in which the authority stores its decisions.
+     */
     JournalSettings journal(String node) {
         return JournalSettings.parse(
                 "h2:" + authority(node).resolve("journal"), "", authority(node));
@@ -125,7 +139,9 @@ record LabPaths(Path base, String lab) {
         return node(node).resolve("node.conf");
     }
 
-    /** For the node's JVM, where its pod has arguments. */
+    /**
+     * Returns the file of extra JVM options for a node, which are taken from the arguments of the node's pod.
+     */
     Path options(String node) {
         return node(node).resolve("pod.jvmoptions");
     }
@@ -138,12 +154,16 @@ record LabPaths(Path base, String lab) {
         return data(node).resolve("node.sock");
     }
 
-    /** Names the node's upstreams; it has none until somebody writes it. */
+    /**
+     * Returns the resolv.conf that lists a node's upstream DNS servers. The lab does not create this file, so a node has no upstream servers by default.
+     */
     Path resolvConf(String node) {
         return node(node).resolve("resolv.conf");
     }
 
-    /** What pods have in place of the machine's files in /etc. */
+    /**
+     * Returns the directory of files that replace the host's files in /etc for the lab's pods.
+     */
     Path podsEtc() {
         return root().resolve("etc");
     }
@@ -168,7 +188,9 @@ record LabPaths(Path base, String lab) {
         return "selv-" + lab + "-";
     }
 
-    /** The namespace of a node, a pod, {@code wan} or {@code box-SITE}. */
+    /**
+     * Returns the network namespace of a node, a pod, the WAN router ({@code wan}) or a site gateway ({@code box-SITE}).
+     */
     Netns netns(String name) {
         return new Netns(namespacePrefix() + name);
     }

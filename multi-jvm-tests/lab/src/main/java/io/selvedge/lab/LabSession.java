@@ -11,11 +11,12 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * From nothing to a lab with pods, and back when that fails or Ctrl-C comes. The caller holds an
- * {@link Interruptible} around it.
+ * Creates a lab with its nodes and pods, and removes the lab again if creation fails or is interrupted. To handle Ctrl-C, the caller must use the session inside an {@link Interruptible}.
  */
 public final class LabSession {
-    /** The name of a lab that was given none. */
+    /**
+     * The default name of a lab.
+     */
     public static final String DEFAULT = "lab";
 
     private final LabPaths paths;
@@ -25,7 +26,9 @@ public final class LabSession {
     private Consumer<Lab> untouched = _ -> {};
     private NodeConfig.Intent source = NodeConfig.Intent.FOLDER;
 
-    /** A session with the parts that production nodes need. */
+    /**
+     * Creates a session for the named lab that enrolls nodes with the production enrollment code.
+     */
     public static LabSession of(String lab, Progress progress) {
         return new LabSession(new LabPaths(lab), progress);
     }
@@ -36,26 +39,34 @@ public final class LabSession {
         this.progress = progress;
     }
 
-    /** Has {@link #up} give the manifests to an API server, which the authority then asks. */
+    /**
+     * Makes {@link #up} store the manifests in a Kubernetes API server, from which the authority reads them.
+     */
     public LabSession withKubernetes() {
         source = NodeConfig.Intent.KUBERNETES;
         return this;
     }
 
-    /** Also has the operator place the nodes, as pods. */
+    /**
+     * Makes {@link #up} use a Kubernetes API server and let the operator deploy the nodes as pods.
+     */
     public LabSession withOperator() {
         source = NodeConfig.Intent.OPERATOR;
         return this;
     }
 
-    /** Also has real kubelets run the nodes and their pods; waits while one is built. */
+    /**
+     * Makes {@link #up} run the nodes and pods with real kubelets. Blocks while the kubelet and Helm binaries are built, if they are missing.
+     */
     public LabSession withKubelets() {
         LabKubernetes.programs("kubelet", "helm3", "helm4");
         source = NodeConfig.Intent.KUBELETS;
         return this;
     }
 
-    /** Has {@link #up} show its machines once they stand, and before Selvedge has touched any. */
+    /**
+     * Sets a callback that {@link #up} invokes after the lab's hosts are created and before Selvedge runs on any of them.
+     */
     public LabSession showingUntouched(Consumer<Lab> look) {
         untouched = look;
         return this;
@@ -65,6 +76,11 @@ public final class LabSession {
         return source.isKubernetes();
     }
 
+/**
+     * Creates the lab, starts its nodes and creates its pods. Does not wait for the nodes to become healthy. If a step fails, the lab is removed again.
+     * @param manifests the directory that contains the manifests and the Lab document
+     * @param patience the longest time to wait for a node to accept pods
+     */
     public Lab up(Path manifests, Cuts cuts, Duration patience) {
         var read = Manifests.read(manifests);
         read.topology();
@@ -84,35 +100,47 @@ public final class LabSession {
         }
     }
 
-    /** The lab, when it is up already. */
+    /**
+     * Opens the lab, which must already be running.
+     */
     public Lab open() {
         return Lab.open(paths);
     }
 
-    /** Which cables are pulled before the first node starts. */
+    /**
+     * Selects the network cuts to apply before the first node starts.
+     */
     @FunctionalInterface
     public interface Cuts {
         Collection<Cut> of(LabTopology topology, Fabric fabric);
     }
 
-    /** Removes the lab even when an interrupt is pending; that is then still pending. */
+    /**
+     * Removes the lab, even if the current thread has been interrupted. The interrupt flag is preserved.
+     */
     public void down() {
         Interruptible.tidy(() -> Lab.down(paths));
     }
 
-    /** Whether a lab is built. */
+    /**
+     * Returns whether the named lab has been created.
+     */
     public static boolean isUp(String lab) {
         return Files.exists(new LabPaths(lab).fabric());
     }
 
-    /** The socket of the node that publishes in a lab. */
+    /**
+     * Returns the control socket of the authority node in the named lab.
+     */
     public static Path authoritySocket(String lab) {
         var paths = new LabPaths(lab);
         return paths.socket(
                 Fabric.authorityIn(paths.fabric()).orElseGet(() -> Lab.fabric(paths).authority()));
     }
 
-    /** The socket of any node; empty where the lab has none of this name. */
+    /**
+     * Returns the control socket of a node in the named lab, or empty if there is no such lab or node.
+     */
     public static Optional<Path> socket(String lab, String node) {
         var paths = new LabPaths(lab);
         return isUp(lab) && Lab.fabric(paths).members().containsKey(node)
@@ -120,29 +148,37 @@ public final class LabSession {
                 : Optional.empty();
     }
 
-    /** The settings of the node that publishes. */
+    /**
+     * Returns the configuration file of the authority node in the named lab.
+     */
     public static Path authorityConfig(String lab) {
         var paths = new LabPaths(lab);
         return paths.config(Lab.fabric(paths).authority());
     }
 
-    /** The name of that node, when this process is not in its network. */
+    /**
+     * Returns the name of the lab's authority node, or empty if this process already runs in that node's network namespace.
+     */
     public static Optional<String> authorityElsewhere(String lab) {
         var paths = new LabPaths(lab);
         return Optional.of(Lab.fabric(paths).authority())
                 .filter(node -> !paths.netns(node).isOurs());
     }
 
-    /** The lab is whole: nobody is at work on it any more. */
+    /**
+     * Gives up this process's ownership of the lab, so that other processes may remove the lab.
+     */
     public void release() {
         try {
             Files.deleteIfExists(paths.owner());
         } catch (IOException gone) {
-            throw new LabException("cannot remove " + paths.owner() + ": " + gone, gone);
+            throw new LabException("failed to remove " + paths.owner() + ": " + gone, gone);
         }
     }
 
-    /** Whether there is something of this name, whole or half. */
+    /**
+     * Returns whether any file or network namespace of this lab exists, even if the lab is only partly built.
+     */
     public boolean exists() {
         return Files.exists(paths.root()) || !Netns.startingWith(paths.namespacePrefix()).isEmpty();
     }
@@ -151,12 +187,16 @@ public final class LabSession {
         return isOwned(paths);
     }
 
-    /** Since the nodes of {@link #up} were started. */
+    /**
+     * Returns the time since {@link #up} started the nodes.
+     */
     public Duration sinceStart() {
         return progress.elapsed().minus(started);
     }
 
-    /** Whether a process that still lives is building this lab or running a demo on it. */
+    /**
+     * Returns whether another live process is building this lab or running the demo in it.
+     */
     static boolean isOwned(LabPaths paths) {
         try {
             long pid = Long.parseLong(Files.readString(paths.owner()).strip());

@@ -36,7 +36,9 @@ public record LabStatus(
                 ClearTextCounters.total(lab.counters().read()));
     }
 
-    /** As {@code docs/commands.md} describes it. */
+    /**
+     * Returns the lab status as the JSON document described in {@code docs/commands.md}.
+     */
     public Map<String, Object> document() {
         var documents = new ArrayList<Map<String, Object>>();
         nodes.forEach(
@@ -62,7 +64,9 @@ public record LabStatus(
         return document;
     }
 
-    /** What was refused or dropped is no news while all is well: it happens as fabrics start. */
+    /**
+     * Formats the lab status as text. Counts of rejected messages and dropped packets are shown only if a node is unhealthy, because some are normal while a fabric starts.
+     */
     public String table() {
         var table = new Table("NODE", "ROLES", "SITE", "FABRIC", "HEALTH", "TUNNELS");
         nodes.forEach((name, status) -> {
@@ -73,27 +77,21 @@ public record LabStatus(
                     member.site(),
                     member.fabricAddress(),
                     status == null ? "unknown" : status.health(),
-                    status == null ? "does not answer" : tunnels(status));
+                    status == null ? "not responding" : tunnels(status));
         });
         var addresses = new Table("POD", "ADDRESS");
         pods.forEach(addresses::row);
         boolean well = nodes.values().stream().allMatch(each -> each != null && each.isWell());
-        return table
-                + (pods.isEmpty() ? "" : "\n" + addresses + "\n")
-                + faults()
-                + (well ? "" : counts("refused", NodeAnswer::refusals))
-                + (well ? "" : counts("dropped", NodeAnswer::drops))
-                + (cuts.isEmpty() ? "" : "cut: " + listed(cuts) + "\n")
-                + "clear-text packets: "
-                + clearTextPackets
-                + "\n";
+        return table + (pods.isEmpty() ? "" : "\n" + addresses + "\n") + faults() + (well ? "" : counts("messages rejected", NodeAnswer::refusals)) + (well ? "" : counts("packets dropped", NodeAnswer::drops)) + (cuts.isEmpty() ? "" : "network cuts: " + listed(cuts) + "\n") + "clear-text packets: " + clearTextPackets + "\n";
     }
 
     static String listed(SortedSet<Cut> cuts) {
         return cuts.stream().map(Cut::toString).collect(Collectors.joining("; "));
     }
 
-    /** A line for each thing that is wrong: a node's own, and what stops packets to a peer. */
+    /**
+     * Returns one line for each fault of a node and for each tunnel that does not pass traffic.
+     */
     private String faults() {
         var lines = new StringBuilder();
         nodes.forEach((name, status) -> {
@@ -107,7 +105,7 @@ public record LabStatus(
                                 "%s to %s: %s\n".formatted(name, tunnel.peer(), tunnel.fault()));
                     } else if (tunnel.health().equals("dead")) {
                         lines.append(
-                                "%s to %s: no probe is answered; the reason is being looked for\n"
+                                ("%s to %s: health probes are failing; diagnosis in" + " progress\n")
                                         .formatted(name, tunnel.peer()));
                     }
                 }
@@ -116,7 +114,9 @@ public record LabStatus(
         return lines.toString();
     }
 
-    /** A line for each node that counted something. */
+    /**
+     * Returns one line for each node on which one of the selected counters is not zero.
+     */
     private String counts(String what, Function<NodeAnswer, SortedMap<String, Long>> count) {
         var lines = new StringBuilder();
         nodes.forEach((name, status) -> {

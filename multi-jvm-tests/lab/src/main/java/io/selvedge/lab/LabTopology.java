@@ -11,14 +11,17 @@ import java.util.NoSuchElementException;
 import java.util.stream.LongStream;
 
 /**
- * The underlay of a lab and what is plugged into it: sites behind a gateway box each, around one
- * WAN router; nodes on the LANs of sites; pods on nodes. It was checked when it was read.
+ * The network layout of a lab: sites that each connect through a gateway to one WAN router, nodes on the sites' LANs, and pods on the nodes. The layout is validated when the Lab document is parsed.
  */
 public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
-    /** The router between all sites. */
+    /**
+     * The namespace name of the WAN router, which connects all sites.
+     */
     static final String WAN = "wan";
 
-    /** The uplink of a box, as the box calls it; its other side is {@link #LAN}. */
+    /**
+     * The name of the uplink interface on a site gateway. The gateway's other interface is {@link #LAN}.
+     */
     static final String UPLINK = "wan";
 
     static final String LAN = "lan";
@@ -30,12 +33,13 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
     }
 
     /**
-     * A LAN with its gateway box.
-     *
-     * @param kind how the box hides the LAN behind its own address, if it does
+     * A lab site, which consists of a LAN and its gateway.
+     * @param kind the type of NAT that the gateway performs, if any
      */
     public record Site(String name, Nat kind, Cidr subnet) {
-        /** Whether the box hides the LAN; otherwise the subnet is public. */
+        /**
+         * Returns whether the site is behind NAT. Otherwise its subnet is publicly routed.
+         */
         public boolean nat() {
             return kind != Nat.NONE;
         }
@@ -44,21 +48,29 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
             return subnet.address(1);
         }
 
-        /** That of the outer box, where there are two. */
+        /**
+         * Returns the namespace name of the outer NAT gateway, which exists only for sites with double NAT.
+         */
         String carrier() {
             return box() + "-outer";
         }
 
-        /** The name of the box's namespace. */
+        /**
+         * Returns the namespace name of the site's gateway.
+         */
         String box() {
             return "box-" + name;
         }
     }
 
-    /** A machine on the LAN of a site. */
+    /**
+     * A lab host on the LAN of a site.
+     */
     public record Node(String name, String site, IpAddress address) {}
 
-    /** A pod on a node. */
+    /**
+     * A test pod and the lab node that it runs on.
+     */
     public record Pod(String name, String node) {}
 
     public Site site(String name) {
@@ -104,27 +116,33 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
         return site(node.site());
     }
 
-    /** The WAN router's interface towards a site. */
+    /**
+     * Returns the name of the WAN router's interface that leads to a site.
+     */
     String towards(Site site) {
         return "s" + (sites.indexOf(site) + 1);
     }
 
-    /** The port of the site's bridge that a node's cable is in: its own, whoever comes and goes. */
+    /**
+     * Returns the name of a node's port on its site's bridge. The name is derived from the node's address, so it does not change when other nodes are added or removed.
+     */
     String port(Node node) {
         return "p" + siteOf(node).subnet().index(node.address());
     }
 
-    /** With one more machine on the LAN of a site, at its first free address, and a pod on it. */
+    /**
+     * Returns a copy of the topology with a new host at the first free address of a site, and one pod on that host.
+     */
     LabTopology with(String name, String site) {
         if (!hasSite(site)) {
             throw new LabException(
                     ExitCode.NOT_FOUND,
-                    "no site is '%s'; there are %s"
+                    "site '%s' not found; available sites: %s"
                             .formatted(site, sites.stream().map(Site::name).toList()));
         }
         if (nodesOf(site).stream().anyMatch(node -> hasSite(node.name()))) {
             throw new LabException(
-                    "%s is a site of its own; take another of %s"
+                    "site %s is dedicated to a single node; choose another site from %s"
                             .formatted(site, sites.stream().map(Site::name).toList()));
         }
         var pod = name + "-a";
@@ -132,11 +150,7 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
             var against = LabDocument.against(one, nodes, pods);
             if (against != null) {
                 throw new LabException(
-                        against
-                                + "; choose another name"
-                                + (hasNode(name)
-                                        ? ", or take that away: selvedge lab remove " + name
-                                        : ""));
+                        against + "; choose another name" + (hasNode(name) ? ", or remove the existing node: selvedge lab remove " + name : ""));
             }
         }
         var moreNodes = new ArrayList<>(nodes);
@@ -153,10 +167,12 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
                 .mapToObj(site.subnet()::address)
                 .filter(address -> !taken.contains(address))
                 .findFirst()
-                .orElseThrow(() -> new LabException("%s is full".formatted(site.subnet())));
+                .orElseThrow(() -> new LabException("subnet %s has no free address".formatted(site.subnet())));
     }
 
-    /** Without a machine and its pods. */
+    /**
+     * Returns a copy of the topology without the given host and its pods.
+     */
     LabTopology without(String name) {
         return new LabTopology(
                 sites,
@@ -164,7 +180,9 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
                 pods.stream().filter(pod -> !pod.node().equals(name)).toList());
     }
 
-    /** The transfer net between the WAN router (first address) and a box (second). */
+    /**
+     * Returns the point-to-point subnet between the WAN router (first address) and a site's gateway (second address).
+     */
     Cidr transfer(Site site) {
         return Cidr.parse("10.98.%d.0/30".formatted(sites.indexOf(site) + 1));
     }
@@ -173,7 +191,9 @@ public record LabTopology(List<Site> sites, List<Node> nodes, List<Pod> pods) {
         return transfer(site).address(1);
     }
 
-    /** The address that a NAT site's nodes have for everybody else. */
+    /**
+     * Returns the WAN address of a site's gateway. If the site is behind NAT, this is the public address of all its nodes.
+     */
     IpAddress boxSide(Site site) {
         return transfer(site).address(2);
     }

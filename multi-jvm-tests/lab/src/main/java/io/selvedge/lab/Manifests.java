@@ -15,14 +15,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Manifests that a person handed to the lab. Of them only kind and name are looked at here: the
- * authority checks the rest.
- *
- * @param files the objects of each file, sorted by file
+ * The manifest files that a user passed to the lab. The lab inspects only the kind and name of each object, and the authority validates the rest.
+ * @param files the objects in each file, sorted by file path
  */
 record Manifests(SortedMap<Path, List<ManifestObject>> files) {
 
-    /** Reads a file, or all manifests of a folder. */
+    /**
+     * Reads one manifest file, or all manifest files in a directory.
+     */
     static Manifests read(Path path) {
         var files = new TreeMap<Path, List<ManifestObject>>();
         try {
@@ -36,16 +36,18 @@ record Manifests(SortedMap<Path, List<ManifestObject>> files) {
             }
         } catch (IOException unreadable) {
             throw new LabException(
-                    "cannot read " + path + ": " + unreadable.getMessage(), unreadable);
+                    "failed to read " + path + ": " + unreadable.getMessage(), unreadable);
         }
         if (files.isEmpty()) {
             throw new LabException(
-                    "no *.yaml, *.yml or *.json is in " + path + "; name a folder of manifests");
+                    "no *.yaml, *.yml or *.json files found in " + path + "; specify a directory that contains manifests");
         }
         return new Manifests(files);
     }
 
-    /** The one Lab document, which has a file of its own. */
+    /**
+     * Returns the file that contains the Lab document. There must be exactly one Lab document, and it must be alone in its file.
+     */
     Path labFile() {
         var found = new ArrayList<Path>();
         files.forEach((file, objects) -> {
@@ -53,15 +55,13 @@ record Manifests(SortedMap<Path, List<ManifestObject>> files) {
                 found.add(file);
                 if (objects.size() > 1) {
                     throw new LabException(
-                            file + ": the Lab document stands beside others; give it its own file");
+                            file + ": the Lab document shares this file with other" + " objects; give it its own file");
                 }
             }
         });
         if (found.size() != 1) {
             throw new LabException(
-                    "a lab is described by exactly one document of kind Lab, there are %d%s; see"
-                                    .formatted(found.size(), found.isEmpty() ? "" : " " + found)
-                            + " examples/demo/lab.yaml");
+                    ("expected exactly one document of kind Lab, but found %d%s; see" + " examples/demo/lab.yaml for an example").formatted(found.size(), found.isEmpty() ? "" : " " + found));
         }
         return found.getFirst();
     }
@@ -72,7 +72,9 @@ record Manifests(SortedMap<Path, List<ManifestObject>> files) {
         return LabDocument.parse(objects.getFirst().fields());
     }
 
-    /** The names of all objects of a kind. */
+    /**
+     * Returns the names of all objects of the given kind.
+     */
     List<String> names(String kind) {
         return files.values().stream()
                 .flatMap(List::stream)
@@ -81,7 +83,9 @@ record Manifests(SortedMap<Path, List<ManifestObject>> files) {
                 .toList();
     }
 
-    /** Copies the files into a folder, each in one step, as the watcher there expects. */
+    /**
+     * Copies the manifest files into a directory. Each file appears atomically, so that the authority's watcher never reads a partial file.
+     */
     void copyInto(Path folder, List<Path> except) {
         for (var file : files.keySet()) {
             if (!except.contains(file)) {
@@ -96,7 +100,7 @@ record Manifests(SortedMap<Path, List<ManifestObject>> files) {
             Files.copy(from, part, StandardCopyOption.REPLACE_EXISTING);
             Files.move(part, to, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException failed) {
-            throw new LabException("cannot copy " + from + " to " + to + ": " + failed, failed);
+            throw new LabException("failed to copy " + from + " to " + to + ": " + failed, failed);
         }
     }
 
@@ -106,7 +110,7 @@ record Manifests(SortedMap<Path, List<ManifestObject>> files) {
         } catch (ManifestFault notYaml) {
             throw new LabException(String.valueOf(notYaml.getMessage()), notYaml);
         } catch (IOException unreadable) {
-            throw new LabException("cannot read " + file + "; check that it exists", unreadable);
+            throw new LabException("failed to read " + file + "; check that the file exists", unreadable);
         }
     }
 }

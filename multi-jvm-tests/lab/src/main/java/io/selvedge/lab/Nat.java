@@ -5,19 +5,33 @@ package io.selvedge.lab;
 import io.selvedge.model.IpAddress;
 import java.util.List;
 
-/** What the box before a site does to UDP, in the words of RFC 4787. */
+/**
+ * The NAT behavior of a lab site's gateway for UDP, in the terms of RFC 4787.
+ */
 public enum Nat {
-    /** Nothing: the LAN is public. */
+    /**
+     * No NAT: the site's LAN is publicly routed.
+     */
     NONE("false"),
-    /** A home router: keeps ports where it can, and lets in only answers, by address and port. */
+    /**
+     * A typical home router, which preserves source ports where possible and uses address- and port-dependent filtering.
+     */
     PORT_DEPENDENT("true"),
-    /** Lets anybody in by a mapping that stands, also from its own LAN (hairpin). */
+    /**
+     * A NAT with endpoint-independent filtering: any host can send through an existing mapping, including hosts on the same LAN (hairpinning).
+     */
     ENDPOINT_INDEPENDENT("endpoint-independent"),
-    /** Lets in all ports of an address that was spoken to. */
+    /**
+     * A NAT with address-dependent filtering: it accepts packets from any port of an address that the internal host has sent to.
+     */
     ADDRESS_DEPENDENT("address-dependent"),
-    /** Has another port for each destination. */
+    /**
+     * A symmetric NAT, which uses a different external port for each destination.
+     */
     SYMMETRIC("symmetric"),
-    /** A home router behind a carrier's NAT, which changes ports and forgets them after 30 s. */
+    /**
+     * A home router behind a carrier-grade NAT that rewrites ports and expires idle mappings after 30 seconds.
+     */
     DOUBLE("double");
 
     private static final String OUT = "oifname \"wan\" ";
@@ -30,13 +44,17 @@ public enum Nat {
         this.word = word;
     }
 
-    /** As the Lab document has it. */
+    /**
+     * Returns the value that selects this NAT type in the Lab document.
+     */
     @Override
     public String toString() {
         return word;
     }
 
-    /** The rules of its box, whose uplink is {@code wan}; of two boxes, those of the inner one. */
+    /**
+     * Returns the nftables ruleset for a site gateway whose uplink interface is {@code wan}. For double NAT, this is the ruleset of the inner gateway.
+     */
     String rules(IpAddress outside, List<IpAddress> nodes) {
         return switch (this) {
             case NONE -> "";
@@ -68,7 +86,7 @@ public enum Nat {
     }
 
     /**
-     * Those of the outer one of two: IKE's port gets another one, the same for all destinations.
+     * Returns the nftables ruleset for the outer gateway of a double NAT. It maps the IKE port 4500 to a different port, which is the same for all destinations.
      */
     static String carrier() {
         return box("", "", "", OUT + "udp sport 4500 masquerade to :14500; " + OUT + "masquerade");

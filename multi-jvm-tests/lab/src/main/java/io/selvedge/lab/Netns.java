@@ -19,17 +19,23 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.function.BiFunction;
 
-/** A named network namespace of this machine. */
+/**
+ * A named Linux network namespace on this host.
+ */
 public record Netns(String name) {
 
-    /** The command, wrapped so that it runs in this namespace (same process id). */
+    /**
+     * Wraps a command with {@code ip netns exec} so that it runs in this namespace. The command keeps the process id of the wrapper.
+     */
     public List<String> command(List<String> command) {
         var all = new ArrayList<>(List.of("ip", "netns", "exec", name));
         all.addAll(command);
         return all;
     }
 
-    /** The same with the machine's own mounts, so that namespaces it makes are seen by all. */
+    /**
+     * Wraps a command with {@code nsenter} so that it runs in this network namespace but keeps the host's mounts. Namespaces that the command creates are therefore visible to all processes.
+     */
     List<String> enter(List<String> command) {
         var all = new ArrayList<>(List.of("nsenter", "--net=" + path()));
         all.addAll(command);
@@ -37,7 +43,7 @@ public record Netns(String name) {
     }
 
     /**
-     * Makes something in a thread that is inside, as all are that it starts; a socket stays there.
+     * Runs a task on a new thread inside this network namespace and returns its result. Sockets and threads that the task creates stay in the namespace.
      */
     public <T> T inside(Callable<T> make) {
         var made =
@@ -49,14 +55,14 @@ public record Netns(String name) {
         try {
             return made.get();
         } catch (ExecutionException failed) {
-            throw new LabException("in %s: %s".formatted(name, failed.getCause()), failed);
+            throw new LabException("task failed in network namespace %s: %s".formatted(name, failed.getCause()), failed);
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
             throw new LabException("interrupted", stopped);
         }
     }
 
-    @SuppressWarnings("restricted") // Java has no setns(2)
+    @SuppressWarnings("restricted") // Java has no API for setns(2)
     private void enter() throws IOException {
         var linker = Linker.nativeLinker();
         BiFunction<String, FunctionDescriptor, MethodHandle> libc =
@@ -76,7 +82,7 @@ public record Netns(String name) {
             throw new IllegalStateException(never);
         }
         if (code != 0) {
-            throw new IOException("setns is refused");
+            throw new IOException("failed to enter the network namespace with setns(2)");
         }
     }
 
@@ -98,12 +104,16 @@ public record Netns(String name) {
                 .start();
     }
 
-    /** Lines of ip(8), all in one go. */
+    /**
+     * Runs ip(8) commands in this namespace as one batch.
+     */
     public void ip(List<String> lines) {
         Exec.must(List.of("ip", "-n", name, "-batch", "-"), String.join("\n", lines) + "\n");
     }
 
-    /** One atomic nftables transaction. */
+    /**
+     * Applies an nftables script in this namespace as one atomic transaction.
+     */
     public void nft(String script) {
         Exec.must(command(List.of("nft", "-f", "-")), script);
     }
@@ -112,12 +122,16 @@ public record Netns(String name) {
         return Path.of("/run/netns", name);
     }
 
-    /** What lies here, ip-netns(8) lays over /etc for the commands that it runs. */
+    /**
+     * Returns the directory whose files ip-netns(8) mounts over those in /etc for commands that it runs in this namespace.
+     */
     Path etc() {
         return Path.of("/etc/netns", name);
     }
 
-    /** Whether this process lives in it. */
+    /**
+     * Returns whether the current process runs in this network namespace.
+     */
     boolean isOurs() {
         try {
             return Files.isSameFile(Path.of("/proc/self/ns/net"), path());
@@ -126,7 +140,9 @@ public record Netns(String name) {
         }
     }
 
-    /** Ids of the processes that live in it. */
+    /**
+     * Returns the ids of all processes that run in this network namespace.
+     */
     List<Long> pids() {
         return Exec.run(List.of("ip", "netns", "pids", name), "")
                 .out()
@@ -137,7 +153,9 @@ public record Netns(String name) {
                 .toList();
     }
 
-    /** All named namespaces whose names begin so, sorted. */
+    /**
+     * Returns all named network namespaces whose name starts with the prefix, sorted by name.
+     */
     static List<Netns> startingWith(String prefix) {
         return Exec.must("ip", "netns", "list")
                 .lines()

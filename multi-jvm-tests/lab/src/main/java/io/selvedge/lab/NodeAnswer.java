@@ -11,14 +11,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node says about itself, as far as the lab reads it.
- *
- * @param health whether its pods reach all that they may: carries, degraded, dead or unknown
- * @param faults what is wrong on it, by the part that says so
- * @param document the whole answer
- * @param operations by driver, since the JVM started
- * @param refusals what arrived and was not taken in, counted by cause
- * @param drops packets that its filter dropped, by why
+ * The status that a node reports on its control socket, parsed into the fields that the lab uses.
+ * @param health whether the node's pods reach all allowed peers: healthy, degraded, down or unknown
+ * @param faults the node's current fault messages, keyed by the reporting component
+ * @param operations the changes that each driver has made since the JVM started
+ * @param refusals the number of received messages that were rejected, by reason
+ * @param drops the number of packets that the node's filter dropped, by reason
+ * @param document the complete JSON status document
  */
 public record NodeAnswer(
         String node,
@@ -35,16 +34,13 @@ public record NodeAnswer(
         Map<String, Object> document) {
 
     /**
-     * A tunnel to a peer.
-     *
+     * The status of a node's tunnel to one peer.
      * @param path direct, lan, relay or none
-     * @param by who relays, while the path is relay; of a connector {@code standby} or {@code tcp}
-     *     where it is so; else empty
-     * @param health whether packets of pods pass
-     * @param fault what stops them; empty while nothing is known to
-     * @param ikeIds of the IKE SAs; like those of the child SAs, any new negotiation changes them
-     * @param operations what the IPsec driver did to this tunnel since the JVM started; -1 when the
-     *     node does not say
+     * @param by the relay node if the path is relay; for a connector, {@code standby} or {@code tcp} where these apply; otherwise empty
+     * @param health whether pod traffic passes through the tunnel
+     * @param fault the reason why traffic does not pass; empty if no fault is known
+     * @param ikeIds the ids of the IKE SAs; like the CHILD_SA ids, they change with every new negotiation
+     * @param operations the number of changes that the IPsec driver has made to this tunnel since the JVM started; -1 if the node does not report it
      */
     public record Tunnel(
             String peer,
@@ -60,7 +56,9 @@ public record NodeAnswer(
             return state.equals("up") && (path.equals("direct") || path.equals("lan"));
         }
 
-        /** Its path for people. */
+        /**
+         * Returns the tunnel's path for display, such as {@code relay (cloud1)}.
+         */
         public String way() {
             return by.isEmpty() ? path : "%s (%s)".formatted(path, by);
         }
@@ -70,24 +68,30 @@ public record NodeAnswer(
         }
     }
 
-    /** Whether its pods reach all that they may, and it knows what its neighbours know. */
+    /**
+     * Returns whether the node's pods reach all allowed peers and its records are in sync with its neighbors.
+     */
     public boolean isWell() {
         return health.equals("carries") && inSync;
     }
 
     /**
-     * Of several connectors, those that it says it holds; the one that carries for it comes first.
+     * Returns the connectors that the node currently uses, if the fabric has several. The connector that forwards the node's traffic comes first.
      */
     public List<String> connectors() {
         return list(map(document.get("connectors")), "held").stream().map(String::valueOf).toList();
     }
 
-    /** Whether it holds all connectors, and the best of them carries. */
+    /**
+     * Returns whether the node's active connectors equal its preferred connectors, so that its traffic goes through the most preferred one.
+     */
     public boolean isOnItsBestConnector() {
         return connectors().equals(list(map(document.get("connectors")), "preferred"));
     }
 
-    /** How often a driver changed something, and why last. */
+    /**
+     * The number of changes that a driver has made, and the cause of the most recent change.
+     */
     public record Operations(long count, String lastCause) {}
 
     public @Nullable Tunnel tunnel(String peer) {

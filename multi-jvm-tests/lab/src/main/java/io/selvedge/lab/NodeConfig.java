@@ -8,18 +8,26 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** The configuration file that a node of the lab is started with. */
+/**
+ * Generates the configuration file and the directories that a lab node needs to start.
+ */
 final class NodeConfig {
     private NodeConfig() {}
 
-    /** From where a node reads what is wanted. */
+    /**
+     * The source from which a lab node reads the intent (the desired state of the fabric).
+     */
     enum Intent {
         NOWHERE,
         FOLDER,
         KUBERNETES,
-        /** The same, and nodes run where the operator places their pods. */
+        /**
+         * The intent comes from Kubernetes, and the operator deploys the nodes as pods on fake kubelets.
+         */
         OPERATOR,
-        /** The same, and real kubelets run these. */
+        /**
+         * The intent comes from Kubernetes, and the operator deploys the nodes as pods on real kubelets.
+         */
         KUBELETS;
 
         boolean isKubernetes() {
@@ -44,11 +52,13 @@ final class NodeConfig {
             }
             Files.writeString(paths.config(node), text(paths, node, intent));
         } catch (IOException full) {
-            throw new LabException("cannot write " + paths.config(node) + ": " + full, full);
+            throw new LabException("failed to write " + paths.config(node) + ": " + full, full);
         }
     }
 
-    /** A node installs a plugin of its own there. */
+    /**
+     * Checks that programs can be executed from the CNI plugin directory, because the node installs its own plugin there.
+     */
     private static void requireExec(Path folder) throws IOException {
         var trial =
                 Files.createFile(
@@ -59,7 +69,7 @@ final class NodeConfig {
         Files.delete(trial);
         if (!runs) {
             throw new LabException(
-                    "no program runs from %s, which is mounted noexec: 'mount -o remount,exec /run'"
+                    ("cannot execute programs in %s because it is mounted noexec;" + " run 'mount -o remount,exec /run'")
                             .formatted(folder));
         }
     }
@@ -80,7 +90,7 @@ final class NodeConfig {
                                 paths.authority(node).resolve("journal"),
                                 intent.isKubernetes());
         return """
-        # Written by the lab for one node; changed by nobody.
+        # Written by the lab for one node; do not edit.
         selvedge.node {
           name = %s
           data-dir = "%s"
@@ -101,7 +111,7 @@ final class NodeConfig {
                         paths.addressLeases(node),
                         paths.netns(node + "-probe").name(),
                         paths.resolvConf(node),
-                        // This host's own runtime is no lab's.
+                        // Keep lab nodes away from the host's own container runtime.
                         intent == Intent.KUBELETS
                                 ? ""
                                 : "cni { bin-dir = \"%s\", results-dir = \"%s\" }, services { runtimes = [], kubelets = [] }"

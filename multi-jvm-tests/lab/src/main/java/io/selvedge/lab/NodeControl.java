@@ -10,7 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** Asks a node over its Unix socket: one line out, one JSON document back. Thread-safe. */
+/**
+ * Queries a node's status over its Unix control socket. The request is one line of text and the response is one JSON document. Thread-safe.
+ */
 public final class NodeControl {
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
@@ -20,12 +22,15 @@ public final class NodeControl {
         this.node = new LineClient(socket, PATIENCE);
     }
 
-    /** The node's status; an {@link IOException} when nobody answers in three seconds. */
+    /**
+     * Returns the node's current status.
+     * @throws IOException if the node does not respond within three seconds
+     */
     public NodeAnswer status() throws IOException {
         try {
             var text = new String(node.ask("status"), StandardCharsets.UTF_8);
             if (text.isBlank()) {
-                throw new IOException("an empty answer");
+                throw new IOException("the node sent an empty status response");
             }
             return NodeAnswer.of(JSON.std.mapFrom(text));
         } catch (ClosedByInterruptException interrupted) {

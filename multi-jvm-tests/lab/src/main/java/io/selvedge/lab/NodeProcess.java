@@ -20,21 +20,19 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JVM of a node: a session of its own in the node's namespace, that outlives whoever started
- * it. It is found again by what it runs, so no file of process ids can be stale.
+ * Starts, finds and kills the JVM of a lab node. The JVM runs in its own session in the node's network namespace and outlives the process that started it. It is identified by its command line, so there is no pid file that could become stale.
  */
 public final class NodeProcess {
     private static final String MAIN = NodeMain.class.getName();
 
     /**
-     * Starts a process again that hung (70) or ran out of memory (3), as a unit of systemd would.
+     * A shell loop that restarts the JVM after it has hung (exit code 70) or run out of memory (exit code 3), as the systemd unit does.
      */
     private static final String UNIT =
             "\"$@\"; while case $? in 3 | 70) ;; *) false ;; esac; do \"$@\"; done";
 
     /**
-     * The unit's StartupCPUWeight, for as long as a boot lasts: sessions share processors here as
-     * units do there (sched(7)), and ten steps are about ten times the weight.
+     * A shell prefix that emulates the systemd unit's StartupCPUWeight for the first five seconds. The scheduler shares CPU time between sessions as it does between units (see autogroups in sched(7)), and ten nice levels give about ten times the weight.
      */
     private static final String BOOT =
             "(echo -10 >/proc/self/autogroup; sleep 5; echo 0 >/proc/self/autogroup) 2>/dev/null & ";
@@ -55,27 +53,31 @@ public final class NodeProcess {
         this.paths = paths;
     }
 
-    /** Starts it and returns at once. */
+    /**
+     * Starts the node's JVM without waiting for it to become ready.
+     */
     public void start() {
         start(UNIT);
     }
 
-    /** The same, as its machine does when it boots while others run. */
+    /**
+     * Starts the node's JVM with a temporarily raised CPU weight, as systemd does when a host boots.
+     */
     void boot() {
         start(BOOT + UNIT);
     }
 
     private void start(String unit) {
         if (LabKubelets.areIn(paths)) {
-            return; // Its kubelet does.
+            return; // The kubelet starts the node.
         }
         if (pid().isPresent()) {
             throw new LabException(
-                    netns.name() + " runs a node already; use 'selvedge lab kill' to end it first");
+                    "a node is already running in " + netns.name() + "; stop it first with 'selvedge lab kill'");
         }
         if (Files.notExists(enrolment)) {
             throw new LabException(
-                    "%s is no node any more, for %s is gone: 'selvedge lab remove %s', then 'selvedge lab add' it anew"
+                    ("cannot start %s because its enrollment directory %s is" + " missing; run 'selvedge lab remove %s' and then add the node" + " again with 'selvedge lab add'")
                             .formatted(node, enrolment, node));
         }
         var command = new ArrayList<>(List.of("setsid", "sh", "-c", unit, "unit"));
@@ -86,7 +88,7 @@ public final class NodeProcess {
         }
         try {
             var builder = new ProcessBuilder(netns.enter(command));
-            // One arena of malloc for all of the node's threads, as its unit file will say, too.
+            // Use a single malloc arena for all threads, as the node's systemd unit does.
             builder.environment().put("MALLOC_ARENA_MAX", "1");
             builder.redirectInput(new File("/dev/null"))
                     .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
@@ -94,23 +96,28 @@ public final class NodeProcess {
                     .start();
         } catch (IOException failed) {
             throw new LabException(
-                    "cannot start the node in " + netns.name() + ": " + failed, failed);
+                    "failed to start the node in " + netns.name() + ": " + failed, failed);
         }
     }
 
-    /** Ends the JVM as a power cut would, and nothing else. */
+    /**
+     * Kills the node's JVM with SIGKILL and waits up to five seconds for it to exit. Other processes, such as the IKE daemon, keep running.
+     */
     public void kill() {
         var pid = pid();
         if (pid.isEmpty()) {
-            throw new LabException("no node runs in " + netns.name() + "; start it first");
+            throw new LabException("no node is running in " + netns.name() + "; start it first with 'selvedge lab start'");
         }
         var process = ProcessHandle.of(pid.getAsLong());
         process.ifPresent(ProcessHandle::destroyForcibly);
         for (int i = 0; i < 500 && pid().isPresent(); i++) {
-            LockSupport.parkNanos(Duration.ofMillis(10).toNanos()); // until the kernel has ended it
+            LockSupport.parkNanos(Duration.ofMillis(10).toNanos()); // wait for the process to exit
         }
     }
 
+/**
+     * Returns the process id of the node's JVM, or empty if the JVM is not running.
+     */
     public OptionalLong pid() {
         return netns.pids().stream().filter(this::isOurs).mapToLong(Long::longValue).findFirst();
     }
@@ -130,7 +137,9 @@ public final class NodeProcess {
         }
     }
 
-    /** Resident memory of the JVM in MiB, or -1 when it does not run. */
+    /**
+     * Returns the resident memory of the node's JVM in MiB, or -1 if the JVM is not running.
+     */
     public long residentMiB() {
         var pid = pid();
         if (pid.isEmpty()) {
@@ -148,7 +157,9 @@ public final class NodeProcess {
         }
     }
 
-    /** The last lines it wrote. */
+    /**
+     * Returns the last lines of the node's log, or an empty list if the log cannot be read.
+     */
     public List<String> logTail(int count) {
         try (var lines =
                 Files.lines(
@@ -160,7 +171,9 @@ public final class NodeProcess {
         }
     }
 
-    /** As installed nodes are started; from folders of classes, as well as tests need it. */
+    /**
+     * Returns the command line of the node's JVM. It is the same as for an installed node if a distribution has been built; otherwise it uses the current class path, which is sufficient for tests.
+     */
     private List<String> program() {
         var dist = dist();
         var build = dist == null ? null : new NodeProgram(dist);
@@ -168,7 +181,7 @@ public final class NodeProcess {
             try {
                 return build.command(Identity.load(enrolment), config);
             } catch (IOException unreadable) {
-                throw new LabException("cannot read " + enrolment, unreadable);
+                throw new LabException("failed to read " + enrolment, unreadable);
             }
         }
         var command = new ArrayList<String>();

@@ -5,19 +5,33 @@ package io.selvedge.lab;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What may befall a connector, or any machine of a lab with a public address (N7). */
+/**
+ * A failure that tests can inject into a connector, or into any other lab host with a public address.
+ */
 public enum Outage {
-    /** Its JVM and its IKE daemon end at once. */
+    /**
+     * The host's JVM and IKE daemon are killed at the same time.
+     */
     KILLED(""),
-    /** Both stand still, and go on later. */
+    /**
+     * The host's JVM and IKE daemon are suspended with SIGSTOP and resumed later.
+     */
     FROZEN(""),
-    /** Nothing passes. */
+    /**
+     * All packets to and from the host are dropped.
+     */
     CUT("ip daddr NODE drop; ip saddr NODE drop"),
-    /** Nothing reaches it. */
+    /**
+     * All packets to the host are dropped.
+     */
     DEAF("ip daddr NODE drop"),
-    /** Nothing comes from it. */
+    /**
+     * All packets from the host are dropped.
+     */
     MUTE("ip saddr NODE drop"),
-    /** It takes every other packet. */
+    /**
+     * Half of the packets to the host are dropped at random.
+     */
     OVERLOADED("ip daddr NODE numgen random mod 2 0 drop");
 
     private final String rules;
@@ -26,6 +40,9 @@ public enum Outage {
         this.rules = rules;
     }
 
+/**
+     * Starts this outage on a lab node.
+     */
     public void begin(Lab lab, String node) {
         switch (this) {
             case KILLED -> signal("-KILL", lab.netns(node).pids());
@@ -43,6 +60,9 @@ public enum Outage {
         }
     }
 
+/**
+     * Ends this outage on a lab node. A killed node is started again.
+     */
     public void end(Lab lab, String node) {
         switch (this) {
             case KILLED -> lab.process(node).start();
@@ -52,7 +72,9 @@ public enum Outage {
         }
     }
 
-    /** Some may have ended by themselves meanwhile. */
+    /**
+     * Sends a signal to processes. Errors are ignored, because some of the processes may already have exited.
+     */
     private static void signal(String signal, List<Long> processes) {
         Exec.run(
                 Stream.concat(Stream.of("kill", signal), processes.stream().map(String::valueOf))

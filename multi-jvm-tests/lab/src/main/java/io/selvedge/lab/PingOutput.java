@@ -8,8 +8,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * What iputils' {@code ping -n -D -O} has written so far, understood. Sequence numbers decide what
- * was sent and lost. One thread at a time.
+ * Incrementally parses the output of iputils' {@code ping -n -D -O}. Sent and lost packets are determined from the ICMP sequence numbers. Not thread-safe.
  */
 final class PingOutput {
     private static final Pattern REPLY =
@@ -59,30 +58,33 @@ final class PingOutput {
         }
         lastReply = at;
         if (ttl >= 0 && ttl != newTtl) {
-            ttlChanges.add("ttl %d to %d at %d".formatted(ttl, newTtl, sequence));
+            ttlChanges.add("TTL changed from %d to %d at ping %d".formatted(ttl, newTtl, sequence));
         }
         ttl = newTtl;
     }
 
-    /** The highest sequence number that is known to be sent. */
+    /**
+     * Returns the highest ICMP sequence number that is known to have been sent.
+     */
     int highest() {
         return highest;
     }
 
-    /** Whether any request from this one on was answered. */
+    /**
+     * Returns whether any echo request with this or a higher sequence number received a reply.
+     */
     boolean answeredFrom(int sequence) {
         return answered.nextSetBit(sequence) >= 0;
     }
 
     /**
-     * The account of the first {@code until} requests; call it after ping ended. Throws when ping's
-     * own summary says something else than the lines did.
+     * Returns the results of the first {@code until} echo requests. Call this method after ping has exited.
+     * @throws LabException if ping's summary line contradicts its per-packet lines
      */
     PingReport report(String flow, int until) {
         if (received != answered.cardinality() || transmitted < until) {
             throw new LabException(
-                    ("pings %s: ping's summary (%d sent, %d received) contradicts its lines (%d"
-                                    + " sent, %d received); a line was lost, so the count is void")
+                    ("ping %s: the summary (%d sent, %d received) contradicts the" + " per-packet output (%d sent, %d received); some output was" + " lost, so the result is invalid")
                             .formatted(flow, transmitted, received, until, answered.cardinality()));
         }
         var lost = new ArrayList<Integer>();

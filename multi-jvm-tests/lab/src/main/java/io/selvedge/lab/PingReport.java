@@ -5,11 +5,10 @@ package io.selvedge.lab;
 import java.util.List;
 
 /**
- * What became of the pings of one flow.
- *
- * @param lostAt the sequence numbers that nobody answered
- * @param longestGapMillis between two answers
- * @param ttlChanges each a change of path, in words
+ * The result of continuously pinging one destination from one source.
+ * @param lostAt the sequence numbers of the echo requests that received no reply
+ * @param longestGapMillis the longest time between two consecutive replies
+ * @param ttlChanges a description of each change in the reply TTL, which indicates a path change
  */
 public record PingReport(
         String flow,

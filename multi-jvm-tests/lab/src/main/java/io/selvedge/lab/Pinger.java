@@ -13,8 +13,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pings every 50 ms from a namespace to an address, until stopped. Requests sent up to the stop
- * count, and each has a second more to be answered. Thread-safe.
+ * Pings an address every 50 ms from a network namespace until it is stopped. All requests sent before the stop are counted, and their replies may arrive up to one second later. Thread-safe.
  */
 public final class Pinger implements AutoCloseable {
     private static final Duration GRACE = Duration.ofSeconds(1);
@@ -23,7 +22,7 @@ public final class Pinger implements AutoCloseable {
     private final Process process;
     private final PingOutput output = new PingOutput();
     private final Thread reader;
-    private String lastLine = "nothing yet";
+    private String lastLine = "no output yet";
 
     private Pinger(String flow, Process process) {
         this.flow = flow;
@@ -32,9 +31,9 @@ public final class Pinger implements AutoCloseable {
     }
 
     /**
-     * Begins at once, from the node's or pod's namespace; the flow's name is for reports.
-     *
-     * @param source the address to send from; null leaves it to the routes
+     * Starts pinging from the network namespace of a node or pod.
+     * @param flow the name of this source and destination pair in reports
+     * @param source the source address, or null to let the routing table choose it
      */
     public static Pinger start(String flow, Netns from, @Nullable String source, String to) {
         var ping = new ArrayList<>(List.of("ping", "-n", "-D", "-O", "-i", "0.05"));
@@ -46,24 +45,31 @@ public final class Pinger implements AutoCloseable {
         try {
             return new Pinger(flow, new ProcessBuilder(command).redirectErrorStream(true).start());
         } catch (IOException missing) {
-            throw new LabException("cannot run ping; install iputils-ping", missing);
+            throw new LabException("failed to run ping; install the package iputils-ping", missing);
         }
     }
 
-    /** Stops all of them, with one grace for all, and gives their accounts in the same order. */
+    /**
+     * Stops all given pingers after one shared grace period, and returns their reports in the same order.
+     */
     public static List<PingReport> stop(Collection<Pinger> pingers) {
         var until = pingers.stream().map(Pinger::highest).toList();
-        LockSupport.parkNanos(GRACE.toNanos()); // late answers count: this is what they are given
+        LockSupport.parkNanos(GRACE.toNanos()); // grace period for late replies
         pingers.forEach(Pinger::interrupt);
         var last = until.iterator();
         return pingers.stream().map(pinger -> pinger.report(last.next())).toList();
     }
 
+/**
+     * Returns the highest ICMP sequence number that is known to have been sent.
+     */
     public synchronized int highest() {
         return output.highest();
     }
 
-    /** Whether a request sent after the given one has been answered. */
+    /**
+     * Returns whether any echo request sent after the given sequence number has received a reply.
+     */
     public synchronized boolean answeredAfter(int sequence) {
         return output.answeredFrom(sequence + 1);
     }
@@ -75,7 +81,7 @@ public final class Pinger implements AutoCloseable {
     private PingReport report(int until) {
         try {
             if (!process.waitFor(5, TimeUnit.SECONDS) || !reader.join(Duration.ofSeconds(5))) {
-                throw new LabException("ping " + flow + " does not end; its count is void");
+                throw new LabException("ping " + flow + " did not exit, so its result is invalid");
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -96,7 +102,8 @@ public final class Pinger implements AutoCloseable {
                 }
             }
         } catch (IOException ended) {
-            // the process is gone; what was read stands, and its missing summary will be noticed
+            // The process has exited. Keep the output read so far; the report detects a missing
+            // summary.
         }
     }
 
@@ -105,7 +112,9 @@ public final class Pinger implements AutoCloseable {
         process.destroyForcibly();
     }
 
-    /** The flow, and what ping said last. */
+    /**
+     * Returns the name of the flow and the last line of ping's output.
+     */
     @Override
     public synchronized String toString() {
         return flow + ": " + lastLine;

@@ -9,14 +9,18 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** The commands of {@link PodFaults}. */
+/**
+ * The {@code selvedge lab} subcommands that restart pods and reboot hosts through {@link PodFaults}.
+ */
 final class PodFaultCommands {
     private PodFaultCommands() {}
 
-    /** {@code selvedge lab restart}. */
+    /**
+     * Implements {@code selvedge lab restart}, which recreates a lab pod.
+     */
     @Command(
             name = "restart",
-            description = "End a pod and start it anew, without a word to any API.",
+            description = "Restart a pod without updating the API server or the manifests.",
             footer = {
                 "  selvedge lab restart edge2-a --new-address",
                 "  selvedge lab restart edge2-a --on edge1"
@@ -24,40 +28,42 @@ final class PodFaultCommands {
     static final class Restart implements Callable<Integer> {
         @ParentCommand private LabCommand parent = new LabCommand();
 
-        @Parameters(paramLabel = "POD", description = "Which one.")
+        @Parameters(paramLabel = "POD", description = "Name of the pod.")
         private String pod = "";
 
-        @Option(names = "--on", paramLabel = "NODE", description = "Where; else where it was.")
+        @Option(names = "--on", paramLabel = "NODE", description = "Node to start the pod on (default: its current node).")
         private @Nullable String node;
 
         @Option(
                 names = "--new-address",
-                description = "Have the node forget the address that it had.")
+                description = "Give the pod a new IP address instead of its previous one.")
         private boolean forget;
 
         @Override
         public Integer call() {
             var lab = parent.lab().mishaps().restart(pod, node, forget);
             return parent.done(
-                    "%s runs again, at %s".formatted(pod, lab.podAddress(pod)),
-                    "who has heard of it: selvedge service NAME --from NODE");
+                    "restarted pod %s with address %s".formatted(pod, lab.podAddress(pod)),
+                    "to check whether a node has seen the change: selvedge service" + " NAME --from NODE");
         }
     }
 
-    /** {@code selvedge lab reboot}. */
+    /**
+     * Implements {@code selvedge lab reboot}, which power-cycles an edge host of the lab.
+     */
     @Command(
             name = "reboot",
-            description = "Cut an edge's power, and boot it: all but its disk is gone.",
+            description = "Simulate a power failure and reboot of an edge node. Only the data on" + " its disk survives.",
             footer = "  selvedge lab reboot edge2 --new-addresses")
     static final class Reboot implements Callable<Integer> {
         @ParentCommand private LabCommand parent = new LabCommand();
 
-        @Parameters(paramLabel = "NODE", description = "Which one.")
+        @Parameters(paramLabel = "NODE", description = "Name of the edge node.")
         private String node = "";
 
         @Option(
                 names = "--new-addresses",
-                description = "Have it forget the addresses that its pods had.")
+                description = "Give the node's pods new IP addresses instead of their previous ones.")
         private boolean forget;
 
         @Override
@@ -66,8 +72,8 @@ final class PodFaultCommands {
             mishaps.switchOff(node);
             mishaps.switchOn(node, forget);
             return parent.done(
-                    "%s has booted, and its pods run".formatted(node),
-                    "its tunnels carry within seconds: selvedge lab status");
+                    "rebooted %s; its pods are running".formatted(node),
+                    "its tunnels become healthy within seconds; to check: selvedge" + " lab status");
         }
     }
 }

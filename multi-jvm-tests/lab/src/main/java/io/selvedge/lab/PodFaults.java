@@ -9,8 +9,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happens to pods and machines of a lab without a word to any API: as a kubelet on an edge
- * does it alone.
+ * Restarts pods and power-cycles hosts in a lab without updating the API server or the manifests. This simulates a kubelet that acts on its own on a disconnected edge node.
  */
 public final class PodFaults {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -23,7 +22,7 @@ public final class PodFaults {
         if (LabKubelets.areIn(paths)) {
             throw new LabException(
                     ExitCode.USAGE,
-                    "kubelets run the pods of this lab: 'selvedge lab kubectl -- delete pod NAME'");
+                    "the pods of this lab are managed by kubelets; to restart a" + " pod, run 'selvedge lab kubectl -- delete pod NAME'");
         }
         this.paths = paths;
         this.lab = lab;
@@ -31,10 +30,9 @@ public final class PodFaults {
     }
 
     /**
-     * Ends a pod and starts it anew; gives the lab as it is then.
-     *
-     * @param node null for the one that it is on
-     * @param forget whether it gets another address there
+     * Deletes and recreates a pod, and returns the lab with its updated topology.
+     * @param node the node to start the pod on, or null for its current node
+     * @param forget whether the pod gets a new IP address instead of its previous one
      */
     public Lab restart(String name, @Nullable String node, boolean forget) {
         var before =
@@ -44,7 +42,7 @@ public final class PodFaults {
                         .orElseThrow(() ->
                                 new LabException(
                                         ExitCode.NOT_FOUND,
-                                        "no pod is '%s'; there are %s"
+                                        "pod '%s' not found; available pods: %s"
                                                 .formatted(name, lab.podAddresses().keySet())));
         var after =
                 new LabTopology.Pod(name, node == null ? before.node() : lab.machine(node).name());
@@ -65,34 +63,37 @@ public final class PodFaults {
                                             .map(pod -> pod.equals(before) ? after : pod)
                                             .toList())));
         } catch (IOException full) {
-            throw new LabException("cannot write " + paths.labDocument(), full);
+            throw new LabException("failed to write " + paths.labDocument(), full);
         }
         pods.add(after);
         return lab.anew();
     }
 
-    /** Cuts an edge's power: its processes end, and its pods, and all that its kernel held. */
+    /**
+     * Simulates a power failure of an edge host, which loses its processes, its pods and all kernel networking state.
+     */
     public void switchOff(String node) {
         var machine = lab.machine(node);
         if (!lab.fabric().member(node).isEdge()) {
             throw new LabException(
                     ExitCode.USAGE,
-                    "%s is no edge; 'selvedge lab kill %1$s' ends its JVM".formatted(node));
+                    ("%s is not an edge node and cannot be rebooted; to kill its JVM" + " instead, run 'selvedge lab kill %1$s'").formatted(node));
         }
         lab.powerOff(machine);
     }
 
     /**
-     * Boots it in the worst order that its units allow: the filter, its pods, and the node last.
-     *
-     * @param forget whether they get other addresses
+     * Boots a host in the least favorable order that its systemd units allow: first the boot-time firewall, then the pods, and the Selvedge node last.
+     * @param forget whether the pods get new IP addresses instead of their previous ones
      */
     public void switchOn(String node, boolean forget) {
         switchOnPods(node, forget);
         lab.process(node).boot();
     }
 
-    /** The same, but for the node. */
+    /**
+     * Boots a host's firewall and pods like {@link #switchOn}, but does not start the Selvedge node.
+     */
     public void switchOnPods(String node, boolean forget) {
         new LabNetwork(paths, lab.topology()).plug(lab.machine(node));
         paths.netns(node)

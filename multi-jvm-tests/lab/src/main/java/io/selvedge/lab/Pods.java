@@ -14,15 +14,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pods of a lab: namespaces that the CNI plugins of their nodes connect. Each answers on TCP
- * 8080 and UDP 8053 with its name.
+ * Creates and removes the test pods of a lab. A test pod is a network namespace attached by its node's CNI plugins. Each pod replies with its name on TCP port 8080 and UDP port 8053.
  */
 record Pods(LabPaths paths) {
-    /** Not socat, whose children take each other's datagrams, and then hang. */
+    /**
+     * A Perl script that replies to each UDP datagram with the pod's name. socat is not used because its child processes consume each other's datagrams and then hang.
+     */
     private static final String ANSWER_DATAGRAMS =
             "$s = IO::Socket::IP->new(LocalHost => '::', LocalPort => 8053, Proto => 'udp', V6Only => 0); $s->send(\"$ARGV[0]\\n\") while defined $s->recv($_, 9)";
 
-    /** As a kubelet writes it, on a host whose own search path is {@code lan}. */
+    /**
+     * The resolv.conf of a pod, as a kubelet would write it on a host whose own search domain is {@code lan}.
+     */
     private static final String RESOLV_CONF =
 """
 search default.svc.cluster.local svc.cluster.local cluster.local lan
@@ -30,7 +33,9 @@ nameserver 169.254.25.10
 options ndots:5
 """;
 
-    /** The conflist that the node wrote, once it did: the first, as a runtime would take. */
+    /**
+     * Returns the node's CNI conflist, or null if the node has not written one yet. Like a container runtime, this method picks the first file by name.
+     */
     private @Nullable Path conflist(String node) {
         try (var files = Files.list(paths.conflists(node))) {
             return files.filter(file -> file.toString().endsWith(".conflist"))
@@ -42,11 +47,13 @@ options ndots:5
         }
     }
 
-    /** Makes the pods of a node as soon as it has written its conflist. */
+    /**
+     * Creates the pods of a node as soon as the node has written its CNI conflist.
+     */
     void makeOn(String node, LabTopology topology, Duration patience) {
         if (!Await.until(patience, () -> conflist(node) != null)) {
             throw new LabException(
-                    "%s wrote no conflist in %d s; look at %s"
+                    "%s did not write a CNI conflist within %d s; check the node log %s"
                             .formatted(node, patience.toSeconds(), paths.log(node)));
         }
         topology.podsOf(node).forEach(this::add);
@@ -65,13 +72,15 @@ options ndots:5
             chain(pod).add(sandbox(pod));
         } catch (IOException failed) {
             throw new LabException(
-                    "CNI did not connect %s: %s".formatted(pod.name(), failed.getMessage()),
+                    "CNI failed to attach pod %s: %s".formatted(pod.name(), failed.getMessage()),
                     failed);
         }
         serve(pod.name());
     }
 
-    /** Starts its servers. */
+    /**
+     * Starts the TCP and UDP servers that reply with the pod's name.
+     */
     void serve(String pod) {
         detach(pod, "socat", "TCP6-LISTEN:8080,reuseaddr,fork,backlog=128", "SYSTEM:echo " + pod);
         detach(pod, "perl", "-MIO::Socket::IP", "-e", ANSWER_DATAGRAMS, pod);
@@ -90,13 +99,15 @@ options ndots:5
             chain(pod).del(sandbox(pod));
         } catch (IOException failed) {
             throw new LabException(
-                    "CNI did not release %s: %s".formatted(pod.name(), failed.getMessage()),
+                    "CNI failed to detach pod %s: %s".formatted(pod.name(), failed.getMessage()),
                     failed);
         }
         LabNetwork.end(List.of(paths.netns(pod.name())));
     }
 
-    /** Has a node forget which addresses its pods had. */
+    /**
+     * Deletes a node's record of previous pod addresses, so that restarted pods get new addresses.
+     */
     void forget(String node) {
         Lab.delete(paths.addressLeases(node).resolve("selvedge.former"));
     }
@@ -105,7 +116,7 @@ options ndots:5
         var conflist = conflist(pod.node());
         if (conflist == null) {
             throw new LabException(
-                    pod.node() + " has no conflist; look at " + paths.log(pod.node()));
+                    pod.node() + " has no CNI conflist; check the node log " + paths.log(pod.node()));
         }
         return new CniChain(
                 conflist,
@@ -119,7 +130,9 @@ options ndots:5
         return new CniChain.Sandbox(pod.name(), netns.name(), netns.path());
     }
 
-    /** The address that CNI gave the pod, of IPv4 if it has one; empty before. */
+    /**
+     * Returns the IP address that CNI assigned to a pod, preferring IPv4, or an empty string if the pod has no address yet.
+     */
     String address(String pod) {
         var netns = paths.netns(pod).name();
         var show =
@@ -141,7 +154,7 @@ options ndots:5
             }
             return "";
         } catch (IOException wrong) {
-            throw new LabException("ip does not speak JSON: " + wrong.getMessage(), wrong);
+            throw new LabException("failed to parse the JSON output of ip: " + wrong.getMessage(), wrong);
         }
     }
 }

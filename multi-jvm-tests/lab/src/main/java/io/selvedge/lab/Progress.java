@@ -5,7 +5,9 @@ package io.selvedge.lab;
 import java.io.PrintStream;
 import java.time.Duration;
 
-/** Lines for a person who waits, each with the seconds since the beginning. Thread-safe. */
+/**
+ * Prints progress messages for the user, each prefixed with the elapsed time in seconds. Thread-safe.
+ */
 public final class Progress {
     private final PrintStream out;
     private final long start = System.nanoTime();
@@ -19,7 +21,9 @@ public final class Progress {
         out.flush();
     }
 
-    /** Text as it is: a table. */
+    /**
+     * Prints text, such as a table, without the elapsed-time prefix.
+     */
     public void show(String text) {
         out.print(text);
         out.flush();

@@ -8,12 +8,18 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A connection from a pod or node of a lab, and who has answered it. */
+/**
+ * Opens TCP connections from a lab pod or node to a service address, and reports which pod responded.
+ */
 public record ServiceCall(Netns from, String address, int port) {
-    /** What a call to a service that is refused gives. */
+    /**
+     * The result of a call whose connection was refused.
+     */
     public static final String REFUSED = "refused";
 
-    /** The name of the pod that answers, {@link #REFUSED}, or nothing after a second of silence. */
+    /**
+     * Connects once and returns the name of the responding pod, {@link #REFUSED}, or an empty string if the connection times out after one second.
+     */
     public String once() {
         var host = address.contains(":") ? "[" + address + "]" : address;
         var result =
@@ -31,7 +37,9 @@ public record ServiceCall(Netns from, String address, int port) {
                 : result.out().replaceFirst("(?s)\\s.*", "");
     }
 
-    /** All who answer so many. */
+    /**
+     * Connects the given number of times and returns the distinct results, which are normally the names of the responding pods.
+     */
     public SortedSet<String> answerers(int calls) {
         return Stream.generate(this::once)
                 .limit(calls)

@@ -8,11 +8,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A global Service over pods of a lab, with the EndpointSlice that a controller would write of them
- * now.
- *
- * @param clusterIp {@code None} for a headless one
- * @param annotations and {@code spec} are more fields, as YAML in one line
+ * Generates the manifest of a global Service backed by lab pods, together with the EndpointSlice that a controller would create for the pods' current addresses.
+ * @param clusterIp the cluster IP, or {@code None} for a headless Service
+ * @param annotations the annotations of the Service, as single-line YAML
+ * @param spec additional spec fields, as single-line YAML
  */
 public record ServiceManifest(
         String name, String clusterIp, String annotations, String spec, List<String> pods) {
@@ -47,7 +46,9 @@ public record ServiceManifest(
                         endpoints);
     }
 
-    /** Has the lab's API server know it, or else its folder; nobody is waited for. */
+    /**
+     * Applies the manifest to the lab's API server, or writes it to the manifest directory if the lab has no API server. Does not wait for the nodes.
+     */
     public void apply(Lab lab) {
         if (lab.hasKubernetes()) {
             Exec.must(lab.kubectl(List.of("apply", "-f", "-")), text(lab));
@@ -56,7 +57,7 @@ public record ServiceManifest(
         try {
             AtomicFile.write(lab.intentFolder().resolve("service-" + name + ".yaml"), text(lab));
         } catch (IOException full) {
-            throw new LabException("cannot write the Service " + name, full);
+            throw new LabException("failed to write the manifest of Service " + name, full);
         }
     }
 }

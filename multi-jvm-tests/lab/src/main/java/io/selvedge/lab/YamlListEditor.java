@@ -6,18 +6,21 @@ import io.selvedge.intent.SourceLocation;
 import java.util.regex.Pattern;
 
 /**
- * Lists of words in a manifest as somebody wrote it: one comes or goes, and all else stays, with
- * its comments. Whoever edits so reads the text again: a list may be written in yet another way.
+ * Adds or removes one item in a YAML list of scalars while preserving the formatting and comments of the rest of the text. Only common list styles are supported, so the caller must parse the result again to verify it.
  */
 record YamlListEditor(String text) {
     private static final Pattern WORD = Pattern.compile("\"[^\"]*\"|'[^']*'|[^\\s,\\]#]+");
 
-    /** What stands before a word that has a line of its own. */
+    /**
+     * Matches the indentation and dash that precede an item in a block-style YAML list.
+     */
     private static final Pattern ITEM = Pattern.compile("\\s*-\\s+");
 
     private static final Pattern NEXT = Pattern.compile("\\s*,\\s*");
 
-    /** With another word behind the one at a place. */
+    /**
+     * Returns a copy with a new list item inserted after the item at the given location.
+     */
     YamlListEditor with(String word, SourceLocation last) {
         int line = line(last);
         int at = line + last.column() - 1;

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The same fabric on one machine: network namespaces, a WAN router, NAT boxes, one JVM and one IKE
- * daemon per node, pods by the real CNI plugins. {@link io.selvedge.lab.Lab} is the way in, {@link
- * io.selvedge.lab.LabCommand} its command line. It drives nodes only from outside, as an operator
- * would: files, processes, their status sockets.
+ * The lab, which runs a complete fabric on one host. It consists of network namespaces, a WAN router, NAT gateways, one JVM and one IKE daemon per node, and pods attached by the real CNI plugins.
+ * <p>{@link io.selvedge.lab.Lab} is the entry point and {@link io.selvedge.lab.LabCommand} is its command line. The lab controls nodes only through the interfaces that an administrator has: files, processes and status sockets.
  */
 @NullMarked
 package io.selvedge.lab;

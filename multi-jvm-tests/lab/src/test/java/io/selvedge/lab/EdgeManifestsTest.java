@@ -48,7 +48,7 @@ class EdgeManifestsTest {
 
         manifests().without("edge5").make(folder);
 
-        assertThat(text("communities.yaml")).as("comments and all").isEqualTo(before);
+        assertThat(text("communities.yaml")).as("the original text, including comments").isEqualTo(before);
         assertThat(folder.resolve("edge5.yaml")).doesNotExist();
     }
 

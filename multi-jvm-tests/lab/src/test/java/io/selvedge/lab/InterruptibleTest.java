@@ -12,7 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Ctrl-C at a terminal, and SIGTERM, which alone reaches what was started in the background. */
+/**
+ * Tests cleanup on SIGINT, which Ctrl-C sends, and on SIGTERM, which also reaches a background process that ignores SIGINT.
+ */
 class InterruptibleTest {
 
     @ParameterizedTest
@@ -42,7 +44,9 @@ class InterruptibleTest {
         }
     }
 
-    /** Works until it is interrupted. */
+    /**
+     * A program that blocks until it is interrupted.
+     */
     static final class Work {
         private Work() {}
 

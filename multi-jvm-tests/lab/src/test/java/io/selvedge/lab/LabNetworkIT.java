@@ -13,7 +13,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A real network of two NAT sites and two public ones, without nodes on it. Needs root. */
+/**
+ * Tests a real lab network of two sites behind NAT and two public sites, without running any nodes. Requires root.
+ */
 @Tag("lab")
 @ExtendWith(ResetAfterFailure.class)
 class LabNetworkIT {
@@ -42,10 +44,10 @@ class LabNetworkIT {
 
     @Test
     void underlayIsAsAtHome() {
-        assertThat(answers("edge1", "192.168.50.12")).as("the LAN").isTrue();
-        assertThat(answers("edge1", "10.99.1.2")).as("out through NAT").isTrue();
+        assertThat(answers("edge1", "192.168.50.12")).as("within the LAN").isTrue();
+        assertThat(answers("edge1", "10.99.1.2")).as("outbound through NAT").isTrue();
         assertThat(answers("edge4", "10.99.1.2")).as("public to public").isTrue();
-        assertThat(answers("cloud1", "10.98.2.2")).as("unsolicited to the box").isFalse();
+        assertThat(answers("cloud1", "10.98.2.2")).as("unsolicited to the NAT gateway").isFalse();
         assertThat(answers("edge4", "192.168.50.11")).as("unsolicited to the LAN").isFalse();
         assertThat(answers("edge1", "192.168.60.13")).as("from NAT to NAT").isFalse();
     }
@@ -76,7 +78,7 @@ class LabNetworkIT {
         assertThat(answers("edge1", "10.99.1.2")).isFalse();
         assertThat(answers("edge4", "10.99.1.2")).isFalse();
         assertThat(answers("edge1", "192.168.50.12")).isFalse();
-        assertThat(answers("edge2", "192.168.50.1")).as("its own box").isFalse();
+        assertThat(answers("edge2", "192.168.50.1")).as("to its own gateway").isFalse();
         assertThat(answers("edge1", "10.99.4.2")).isTrue();
     }
 
@@ -85,18 +87,18 @@ class LabNetworkIT {
         var topology = Labs.demo().with("edge5", "plant-a");
         var network = new LabNetwork(PATHS, topology);
         network.plug(topology.node("edge5"));
-        assertThat(answers("edge5", "192.168.50.12")).as("the LAN").isTrue();
-        assertThat(answers("edge5", "10.99.1.2")).as("out through NAT").isTrue();
+        assertThat(answers("edge5", "192.168.50.12")).as("within the LAN").isTrue();
+        assertThat(answers("edge5", "10.99.1.2")).as("outbound through NAT").isTrue();
         network.cut(List.of(Cut.of("edge5", "edge2")));
         assertThat(answers("edge5", "192.168.50.12")).isFalse();
         assertThat(answers("edge5", "192.168.50.11")).isTrue();
         LabNetwork.end(List.of(PATHS.netns("edge5")));
-        assertThat(answers("edge1", "192.168.50.12")).as("those that stay").isTrue();
+        assertThat(answers("edge1", "192.168.50.12")).as("between the remaining hosts").isTrue();
     }
 
     @Test
     void clearTextIsCountedWhereverItPasses() {
-        assertThat(ClearTextCounters.total(COUNTERS.read())).as("after the canaries").isZero();
+        assertThat(ClearTextCounters.total(COUNTERS.read())).as("the counters are zero after their self-test").isZero();
         answers("edge3", "10.244.1.7");
         assertThat(COUNTERS.read())
                 .containsEntry("box-plant-b frames", 1L)

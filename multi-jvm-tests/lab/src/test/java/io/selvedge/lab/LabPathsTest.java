@@ -16,7 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 class LabPathsTest {
     @TempDir private Path base;
 
-    /** Who lost it asks how to get it back. */
+    /**
+     * A user who has lost the authority directory must still be able to open the lab in order to recover it.
+     */
     @Test
     void aLabIsUpWithoutItsAuthoritysFolder() throws IOException {
         var lab = up("nc");

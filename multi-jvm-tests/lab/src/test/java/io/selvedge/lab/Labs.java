@@ -9,11 +9,15 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Topologies and files that several tests use. */
+/**
+ * Lab topologies and resource files that several tests share.
+ */
 final class Labs {
     private Labs() {}
 
-    /** Two NAT sites, the first with two nodes, and two public ones, as in the demo. */
+    /**
+     * Returns the topology of the demo: two public sites and two sites behind NAT, the first of which has two nodes.
+     */
     static LabTopology demo() {
         return new LabTopology(
                 List.of(
@@ -40,7 +44,7 @@ final class Labs {
     static String resource(String name) {
         try (var stream = Labs.class.getResourceAsStream(name)) {
             if (stream == null) {
-                throw new AssertionError("no resource " + name);
+                throw new AssertionError("test resource not found: " + name);
             }
             return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException unreadable) {

@@ -2,9 +2,13 @@
 // Copyright the Selvedge authors
 package io.selvedge.postgres;
 
-/** An empty database of a {@link Postgres} server, and who may enter. */
+/**
+ * The connection details and credentials of an empty test database on a {@link Postgres} server.
+ */
 public record Database(String host, int port, String name, String user, String password) {
-    /** Without the password, as the project's own settings take it. */
+    /**
+     * Returns the database URL without the password, in the format that Selvedge's configuration expects.
+     */
     public String url() {
         return "postgresql://%s:%d/%s?user=%s".formatted(host, port, name, user);
     }

@@ -18,9 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A PostgreSQL server of its own: on a private port of loopback, in a temporary folder, run by the
- * unprivileged user {@code postgres} when we are root. It ends with {@link #close}, and by itself
- * when this process ends, however it ends: a shell waits on a pipe to us. Thread-safe.
+ * A dedicated PostgreSQL server for tests. It listens on a free loopback port, stores its data in a temporary directory, and runs as the unprivileged user {@code postgres} if the tests run as root.
+ * <p>The server stops on {@link #close}. It also stops when this process exits for any reason, because a wrapper shell watches a pipe from this process. Thread-safe.
  */
 public final class Postgres implements AutoCloseable {
     private static final Path INSTALLED = Path.of("/usr/lib/postgresql");
@@ -29,14 +28,20 @@ public final class Postgres implements AutoCloseable {
     private static final String PASSWORD = "only for tests";
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    /** Ends the server, fast, as soon as our end of the pipe closes. */
+    /**
+     * A shell wrapper that triggers a fast shutdown of the server as soon as the pipe from this process closes.
+     */
     private static final String WITH_US =
             "\"$@\" & cat >/dev/null; kill -INT $! 2>/dev/null; wait $!";
 
-    /** What a crash of the machine may cost: tests do not crash the machine. */
+    /**
+     * Controls whether PostgreSQL flushes commits to disk. Most tests do not need this, because they never crash the host.
+     */
     public enum Durability {
         NONE("off"),
-        /** As in production: each commit waits for the disk. */
+        /**
+         * Each commit waits until the data is on disk, as in production.
+         */
         FULL("on");
 
         private final String fsync;
@@ -59,7 +64,9 @@ public final class Postgres implements AutoCloseable {
         this.server = server;
     }
 
-    /** Starts a server and waits until it answers, about two seconds. */
+    /**
+     * Starts a PostgreSQL server and waits until it accepts connections, which takes about two seconds.
+     */
     public static Postgres start(Durability durability) throws IOException {
         var bin = newestInstalled();
         var folder = Files.createTempDirectory("selvedge-postgres");
@@ -96,7 +103,9 @@ public final class Postgres implements AutoCloseable {
         return started;
     }
 
-    /** A new and empty database on this server. */
+    /**
+     * Creates a new, empty database on this server.
+     */
     public Database newDatabase() {
         var name = "test" + databases.incrementAndGet();
         try {
@@ -107,22 +116,31 @@ public final class Postgres implements AutoCloseable {
         return new Database(HOST, port, name, USER, PASSWORD);
     }
 
-    /** Ends the server as its administrator does, and everybody's connection with it. */
+    /**
+     * Shuts the server down cleanly, which closes all client connections.
+     */
     public synchronized void stop() {
         end(server);
     }
 
-    /** Starts it again after {@link #stop}, with all that was committed; waits until it answers. */
+    /**
+     * Restarts the server after {@link #stop} with all committed data, and waits until it accepts connections.
+     */
     public synchronized void startAgain() throws IOException {
         server = spawn(bin, folder, port);
         awaitReady();
     }
 
-    /** Has it stand still: it takes what is sent, and does it once {@link #thaw thawed}. */
+    /**
+     * Suspends the server with SIGSTOP. Requests are buffered and are processed after {@link #thaw}.
+     */
     public void freeze() throws IOException {
         signal("-STOP");
     }
 
+/**
+     * Resumes the server after {@link #freeze}.
+     */
     public void thaw() throws IOException {
         signal("-CONT");
     }
@@ -133,7 +151,7 @@ public final class Postgres implements AutoCloseable {
                 .filter(process -> process.info().command().orElse("").endsWith("/postgres"))
                 .forEach(process -> command.add(Long.toString(process.pid())));
         if (exitCode(command) != 0) {
-            throw new IOException("could not signal PostgreSQL: " + command);
+            throw new IOException("failed to signal PostgreSQL: " + command);
         }
     }
 
@@ -159,7 +177,7 @@ public final class Postgres implements AutoCloseable {
                 close();
                 throw new IOException("PostgreSQL did not start on port " + port);
             }
-            // A poll: the server has no signal to wait for.
+            // Poll, because the server does not signal when it is ready.
             LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
         }
     }
@@ -195,7 +213,7 @@ public final class Postgres implements AutoCloseable {
     private static void run(String... command) throws IOException {
         int code = exitCode(asServer(List.of(command)));
         if (code != 0) {
-            throw new IOException(command[0] + " ended with " + code);
+            throw new IOException(command[0] + " exited with code " + code);
         }
     }
 
@@ -212,7 +230,9 @@ public final class Postgres implements AutoCloseable {
         }
     }
 
-    /** PostgreSQL refuses to run as root. */
+    /**
+     * Wraps a command so that it runs as the user {@code postgres} if this process is root, because PostgreSQL cannot run as root.
+     */
     private static List<String> asServer(List<String> command) {
         if (!isRoot()) {
             return command;
@@ -246,7 +266,7 @@ public final class Postgres implements AutoCloseable {
             }
         }
         throw new IOException(
-                "no PostgreSQL server in %s: apt-get install postgresql".formatted(INSTALLED));
+                ("no PostgreSQL server found in %s; install it with 'apt-get install" + " postgresql'").formatted(INSTALLED));
     }
 
     private static int freePort() throws IOException {

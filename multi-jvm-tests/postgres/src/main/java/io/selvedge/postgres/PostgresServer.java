@@ -9,8 +9,7 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * One {@link Postgres} server for all tests of a JVM, which ends with the last of them:
- * {@code @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();}
+ * A JUnit extension that shares one {@link Postgres} server among all tests in a JVM and stops it after the last test. Register it in a static field: {@code @RegisterExtension static final PostgresExtension POSTGRES = new PostgresExtension();}
  */
 public final class PostgresServer implements BeforeAllCallback {
     private static final ExtensionContext.Namespace NAMESPACE =
@@ -26,10 +25,12 @@ public final class PostgresServer implements BeforeAllCallback {
                         .computeIfAbsent(Postgres.class, _ -> startOne(), Postgres.class);
     }
 
-    /** An empty database of this test's own. */
+    /**
+     * Creates an empty database for the exclusive use of the calling test.
+     */
     public Database newDatabase() {
         if (server == null) {
-            throw new IllegalStateException("register the extension in a static field");
+            throw new IllegalStateException("PostgreSQL has not been started; register the extension in a static field");
         }
         return server.newDatabase();
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** A PostgreSQL server for tests, from Debian's packages, that never outlives them. */
+/**
+ * Runs a PostgreSQL server from Debian's packages for tests. The server always stops when the test process exits.
+ */
 @NullMarked
 package io.selvedge.postgres;
 

@@ -8,13 +8,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 
-/** A broken invariant, told so that a person can follow it and run it again. */
+/**
+ * Formats an invariant violation found by the simulator as a report that explains the failure and how to reproduce it.
+ */
 public final class BreakReport {
     private static final int TRACED = 400;
 
     private BreakReport() {}
 
-    /** The lines of it: what broke, how to see it again, what happened, and a sequence diagram. */
+    /**
+     * Returns the lines of the report: the violated invariant, the command that reproduces the violation, the scenario, the event trace and a sequence diagram. If the failure has no trace, the scenario is run again with tracing enabled.
+     */
     public static List<String> of(Outcome.Failed failed, long seed, CodeUnderTest code) {
         var traced = failed;
         if (failed.trace().isEmpty()
@@ -24,11 +28,11 @@ public final class BreakReport {
         }
         var scenario = traced.scenario();
         var lines = new ArrayList<String>();
-        lines.add("broken: " + traced.invariant());
-        lines.add("because: " + traced.explanation());
+        lines.add("violated invariant: " + traced.invariant());
+        lines.add("cause: " + traced.explanation());
         lines.add("at: %.3f s of virtual time".formatted(traced.at() / 1_000.0));
         lines.add("seed: %d, selvedge %s, commit %s".formatted(seed, version(), Commit.name()));
-        lines.add("again: ./selvedge simulate chaos --seed " + seed + " --shrink");
+        lines.add("to reproduce: ./selvedge simulate chaos --seed " + seed + " --shrink");
         lines.add("");
         lines.add(
                 "%d nodes (node 0 is the connector), Communities %s, links %s"
@@ -40,10 +44,10 @@ public final class BreakReport {
             var member = scenario.members().get(node);
             lines.add("  n" + node + " " + member + " " + scenario.sites().get(member.site()));
         }
-        lines.add("acts, until faults stop at %d ms:".formatted(scenario.faultMillis()));
+        lines.add("scenario events (faults stop at %d ms):".formatted(scenario.faultMillis()));
         scenario.acts().forEach(act -> lines.add("  " + act));
         lines.add("");
-        lines.add("what happened last:");
+        lines.add("last events before the violation:");
         lines.addAll(traced.trace());
         return lines;
     }

@@ -17,14 +17,12 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code selvedge simulate chaos}: small fabrics, run whole through cuts, crashes, lies and misused
- * keys. Ends with 1 when an invariant broke.
+ * Implements {@code selvedge simulate chaos}, which simulates small fabrics under network partitions, crashes, faulty drivers and misused keys. Exits with code 1 if an invariant is violated.
  */
 @Command(
         name = "chaos",
         description =
-                "Run small fabrics whole through faults drawn from seeds, and check that what must"
-                        + " hold does.",
+                "Simulate small fabrics with random faults generated from seeds," + " and check the invariants.",
         footer = {
             "  selvedge simulate chaos --seeds 1..1000",
             "  selvedge simulate chaos --seed 17 --shrink"
@@ -35,22 +33,22 @@ public final class ChaosCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--seed", description = "Run the world of this seed.")
+    @Option(names = "--seed", description = "Run only the scenario generated from this seed.")
     private @Nullable Long seed;
 
     @Option(
             names = "--seeds",
             paramLabel = "FROM..TO",
-            description = "Run many, and stop at the first that breaks (default: 1..100).")
+            description = "Run a range of seeds and stop at the first invariant violation" + " (default: 1..100).")
     private String seeds = "1..100";
 
-    @Option(names = "--shrink", description = "Make what breaks as short as it gets.")
+    @Option(names = "--shrink", description = "Reduce a failing scenario to the smallest one that still fails.")
     private boolean shrink;
 
     @Option(
             names = "--report",
             paramLabel = "FILE",
-            description = "Where the report goes (default: chaos-SEED.md).")
+            description = "Write the failure report to this file (default: chaos-SEED.md).")
     private @Nullable Path report;
 
     @Override
@@ -65,14 +63,14 @@ public final class ChaosCommand implements Callable<Integer> {
             var range = RANGE.matcher(seeds);
             if (!range.matches()) {
                 throw new ParameterException(
-                        spec.commandLine(), "--seeds is FROM..TO, as 1..1000, not " + seeds);
+                        spec.commandLine(), "invalid --seeds value '" + seeds + "': expected FROM..TO, such as 1..1000");
             }
             from = Long.parseLong(range.group(1));
             to = Long.parseLong(range.group(2));
         }
         if (from > to) {
             throw new ParameterException(
-                    spec.commandLine(), "--seeds goes from the lower to the higher, not " + seeds);
+                    spec.commandLine(), "invalid --seeds value '" + seeds + "': FROM must not be greater than TO");
         }
         var sweep = new Sweep(from, to, this::print);
         var failed = sweep.run();
@@ -91,14 +89,14 @@ public final class ChaosCommand implements Callable<Integer> {
         var out = spec.commandLine().getOut();
         var told = failed;
         if (shrink) {
-            print("shrinking");
+            print("shrinking the failing scenario");
             told = Shrinker.shrink(failed, CodeUnderTest.SHIPPED, SHRINK_RUNS, this::print);
         }
         var lines = BreakReport.of(told, broken, CodeUnderTest.SHIPPED);
         var file = report == null ? Path.of("chaos-" + broken + ".md") : report;
         Files.write(file, lines);
         lines.stream().limit(shrink ? lines.size() : 5).forEach(out::println);
-        out.println("report: " + file.toAbsolutePath());
+        out.println("report written to " + file.toAbsolutePath());
         out.flush();
     }
 

@@ -8,8 +8,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commit that runs, for whoever wants to see the same again. The launcher says it; a test run
- * looks for the checkout around its working folder.
+ * Finds the Git commit of the running build, so that a simulation can be reproduced. The launcher passes the commit as a system property. In tests it is read from the checkout that contains the working directory.
  */
 final class Commit {
     private static final int SHOWN = 10;
@@ -36,7 +35,9 @@ final class Commit {
         return "unknown";
     }
 
-    /** A worktree's {@code .git} is a file that says where its folder is. */
+    /**
+     * Resolves the Git directory of a worktree, where {@code .git} is a file that contains the path of that directory.
+     */
     private static Path linked(Path file) throws IOException {
         var said = Files.readString(file).strip();
         return file.resolveSibling(said.substring(said.indexOf(' ') + 1));

@@ -5,26 +5,26 @@ package io.selvedge.sim;
 import io.selvedge.sim.scenario.Scenario;
 import java.util.List;
 
-/** What came of a simulated world. */
+/**
+ * The result of simulating one scenario: either it passed, or an invariant was violated.
+ */
 public sealed interface Outcome {
     Scenario scenario();
 
     /**
-     * Everything held.
-     *
-     * @param events how many things happened
-     * @param answers how many of DNS were looked at: none failed, none was wrong
-     * @param equalMillis from the last heal until records were equal
-     * @param reachedMillis from then until plans were mirrored and pods reached each other
+     * A simulation run in which no invariant was violated.
+     * @param events the number of simulated events
+     * @param answers the number of DNS answers that were checked; all were correct
+     * @param equalMillis the time from the end of the faults until the records had converged
+     * @param reachedMillis the further time until the plans were symmetric and pods reached each other
      */
     record Held(Scenario scenario, long events, long answers, long equalMillis, long reachedMillis)
             implements Outcome {}
 
     /**
-     * Something did not.
-     *
-     * @param at virtual milliseconds
-     * @param trace the last things that happened; empty unless asked for
+     * A simulation run that stopped at an invariant violation.
+     * @param at the virtual time of the violation, in milliseconds
+     * @param trace the last events before the violation; empty unless tracing was enabled
      */
     record Failed(
             Scenario scenario, String invariant, String explanation, long at, List<String> trace)

@@ -12,9 +12,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a scenario that breaks an invariant short: leaves out acts by halves, quarters and so on
- * (delta debugging), then nodes, then what links do wrong, then time, as long as the same invariant
- * breaks. Deterministic.
+ * Reduces a failing simulation scenario to a smaller one that violates the same invariant. It removes link faults, scenario events (by halves, quarters and so on, as in delta debugging) and nodes, and shortens the fault phase. The result is deterministic.
  */
 public final class Shrinker {
     private static final long SHORTEST_MILLIS = 2_000;
@@ -33,10 +31,9 @@ public final class Shrinker {
     }
 
     /**
-     * The shortest that was found.
-     *
-     * @param runs how many scenarios are tried at most
-     * @param progress told each step, in words
+     * Shrinks a failing scenario and returns the failure of the smallest scenario found.
+     * @param runs the maximum number of candidate scenarios to run
+     * @param progress receives a message after each successful reduction
      */
     public static Outcome.Failed shrink(
             Outcome.Failed failed, CodeUnderTest code, int runs, Consumer<String> progress) {
@@ -50,7 +47,9 @@ public final class Shrinker {
         return shrinker.failed;
     }
 
-    /** Keeps what breaks the same invariant. */
+    /**
+     * Runs a candidate scenario and adopts it if it violates the same invariant. Returns whether it was adopted.
+     */
     private boolean keeps(@Nullable Scenario scenario) {
         if (scenario == null || runsLeft <= 0) {
             return false;
@@ -60,7 +59,7 @@ public final class Shrinker {
                 && again.invariant().equals(failed.invariant())) {
             failed = again;
             progress.accept(
-                    "%d acts, %d nodes, %d s"
+                    "still fails with %d events, %d nodes and %d s of faults"
                             .formatted(
                                     scenario.acts().size(),
                                     scenario.members().size(),
@@ -95,7 +94,7 @@ public final class Shrinker {
 
     private void leaveOutMembers() {
         while (keeps(failed.scenario().withoutLastMember())) {
-            // one fewer
+            // Each iteration removes one node.
         }
     }
 
@@ -106,7 +105,9 @@ public final class Shrinker {
         }
     }
 
-    /** Nothing that lies behind the break matters; of what lies before, the less the better. */
+    /**
+     * Cuts off the fault phase after the violation, then halves it for as long as the scenario still fails.
+     */
     private void endEarly() {
         long at = failed.at() + 1;
         if (at < failed.scenario().faultMillis()) {

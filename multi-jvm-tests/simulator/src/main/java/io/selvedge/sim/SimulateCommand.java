@@ -23,13 +23,12 @@ import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * {@code selvedge simulate}: what a fabric of a given size costs, and how fast it agrees. Ends with
- * 1 when something that was to arrive everywhere did not.
+ * Implements {@code selvedge simulate}, which measures the resource use and convergence time of a simulated fabric of a given size. Exits with code 1 if a change does not reach all nodes that should receive it.
  */
 @Command(
         name = "simulate",
         subcommands = ChaosCommand.class,
-        description = "Run thousands of nodes' gossip in virtual time, and measure it.",
+        description = "Simulate gossip among thousands of nodes in virtual time, and measure" + " convergence and traffic.",
         footer = {
             "  selvedge simulate",
             "  selvedge simulate --nodes 5000 --sites 300 --loss 5%% -o json"
@@ -37,36 +36,36 @@ import picocli.CommandLine.TypeConversionException;
 public final class SimulateCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Option(names = "--nodes", description = "All nodes (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--nodes", description = "Total number of nodes (default: ${DEFAULT-VALUE}).")
     private int nodes = 1_000;
 
-    @Option(names = "--sites", description = "Sites of edges (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--sites", description = "Number of edge sites (default: ${DEFAULT-VALUE}).")
     private int sites = 100;
 
-    @Option(names = "--community", description = "Its members (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--community", description = "Number of members per Community (default: ${DEFAULT-VALUE}).")
     private int community = 100;
 
     @Option(
             names = "--loss",
             converter = Share.class,
-            description = "Datagrams lost, as 0.01 or 1%% (default: ${DEFAULT-VALUE}).")
+            description = "Datagram loss rate, such as 0.01 or 1%% (default: ${DEFAULT-VALUE}).")
     private double loss = 0.01;
 
-    @Option(names = "--seed", description = "Draws everything (default: ${DEFAULT-VALUE}).")
+    @Option(names = "--seed", description = "Seed for all random choices (default: ${DEFAULT-VALUE}).")
     private long seed = 1;
 
     @Option(
             names = "--duration",
             converter = Span.class,
-            description = "How long an idle fabric is watched, as 90s or 5m (default: 60s).")
+            description = "Virtual time for which idle traffic is measured, such as 90s or 5m" + " (default: 60s).")
     private Duration duration = Duration.ofSeconds(60);
 
     @Option(
             names = "--partition-hours",
-            description = "Also split the fabric in two for so long (default: ${DEFAULT-VALUE}).")
+            description = "Also partition the fabric into two halves for this many hours" + " (default: ${DEFAULT-VALUE}).")
     private double partitionHours;
 
-    @Option(names = "--naive", description = "Measure 'all records everywhere' instead.")
+    @Option(names = "--naive", description = "Measure a naive design in which every node replicates all records, for comparison.")
     private boolean naive;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -99,7 +98,9 @@ public final class SimulateCommand implements Callable<Integer> {
         return Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
     }
 
-    /** A share, or per cent. */
+    /**
+     * Parses a command-line rate given as a fraction (0.01) or as a percentage (1%).
+     */
     private static final class Share implements ITypeConverter<Double> {
         @Override
         public Double convert(String text) {
@@ -110,12 +111,14 @@ public final class SimulateCommand implements Callable<Integer> {
                 return percent ? number / 100 : number;
             } catch (NumberFormatException notANumber) {
                 throw new TypeConversionException(
-                        "'" + text + "' is no share; write it as 0.01 or 1%");
+                        "'" + text + "' is not a valid rate; use a fraction such as 0.01 or a" + " percentage such as 1%");
             }
         }
     }
 
-    /** A number of seconds, minutes or hours. */
+    /**
+     * Parses a command-line duration given in seconds, minutes or hours. A number without a unit means seconds.
+     */
     private static final class Span implements ITypeConverter<Duration> {
         private static final Pattern SPAN = Pattern.compile("(\\d{1,9})([smh]?)");
 
@@ -124,7 +127,7 @@ public final class SimulateCommand implements Callable<Integer> {
             var matcher = SPAN.matcher(text.toLowerCase(Locale.ROOT));
             if (!matcher.matches()) {
                 throw new TypeConversionException(
-                        "'" + text + "' is no duration; write it as 90s, 5m or 1h");
+                        "'" + text + "' is not a valid duration; use a value such as 90s, 5m or 1h");
             }
             long number = Long.parseLong(matcher.group(1));
             return switch (matcher.group(2)) {

@@ -22,36 +22,47 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
 /**
- * Runs a scenario from its beginning to its end: safety is looked after at every event; then faults
- * stop, and what has to come about is waited for, each thing within its bound.
+ * Runs one simulation scenario from start to finish. Safety invariants are checked after every event. After the faults stop, each liveness condition must become true within its own time limit.
  */
 public final class Simulation {
     /**
-     * How long after the last heal records may differ among nodes that reach each other. The
-     * promise is 10 s, which a sweep's 99th percentile is held to; one world may lose one packet
-     * too many.
+     * The time limit for records to converge after the faults have stopped. The guarantee is 10 s and is verified against the 99th percentile of many runs. This limit is higher because a single run may suffer unusually bad packet loss.
      */
     static final long EQUAL_MAX_MILLIS = 15_000;
 
-    /** The same where every fifth packet is lost: a handshake of IKE takes two exchanges. */
+    /**
+     * The time limit for records to converge while 20% of packets are still being lost. It is longer because an IKE handshake needs two successful exchanges.
+     */
     static final long EQUAL_MAX_LOSSY_MILLIS = 30_000;
 
-    /** From this share of packets lost on, it is lossy. */
+    /**
+     * The packet loss rate from which the longer convergence time limit applies.
+     */
     private static final double LOSSY = 0.1;
 
-    /** How long what a driver only said it did may go undetected: the interval of reconciling. */
+    /**
+     * The time limit for detecting that a driver falsely reported success. It covers one reconciliation interval.
+     */
     static final long FOUND_OUT_MAX_MILLIS = 45_000;
 
-    /** How long packets may take to flow after that. */
+    /**
+     * The time limit for plans to become symmetric, and again for pods to reach each other, after records have converged.
+     */
     static final long REACHED_MAX_MILLIS = 60_000;
 
-    /** How long a way that failed again and again may be distrusted, and a little. */
+    /**
+     * The time limit for service backends and DNS answers to become correct. It slightly exceeds the time for which a flapping path may be avoided.
+     */
     static final long SERVED_MAX_MILLIS = 80_000;
 
-    /** How long nothing may be done to a machine when nothing changes, in every tenth world. */
+    /**
+     * The time for which no operation may be applied to any host in the steady state. Used in every tenth run.
+     */
     static final long QUIET_MILLIS = 60_000;
 
-    /** The same in other worlds. */
+    /**
+     * The shorter steady-state period without host operations, used in the other nine out of ten runs.
+     */
     static final long QUIET_BRIEFLY_MILLIS = 5_000;
 
     private static final long SETTLED_MAX_MILLIS = 120_000;
@@ -75,20 +86,22 @@ public final class Simulation {
         world.witness(invariants);
     }
 
-    /** The world of a seed. */
+    /**
+     * Generates the scenario for a seed and runs it against the production code.
+     */
     public static Outcome of(long seed) {
         return run(ScenarioGenerator.scenario(seed), CodeUnderTest.SHIPPED, 0);
     }
 
     /**
-     * Runs to the end, or to the first thing that does not hold.
-     *
-     * @param traced how many lines of what happened are kept
+     * Runs a scenario until it completes or an invariant is violated. A runtime exception also counts as a violation.
+     * @param traced the number of trace lines to retain; 0 disables tracing
      */
     public static Outcome run(Scenario scenario, CodeUnderTest code, int traced) {
         var simulation = new Simulation(scenario, code, traced);
-        LoggerFactory.getILoggerFactory(); // Until that is there, a context is lost.
-        // What its nodes would log is in the trace; LogToStderr drops what is said here.
+        LoggerFactory.getILoggerFactory(); // Initialize logging first, or the MDC entry is lost.
+                                           // The entry makes LogToStderr drop the logs of simulated
+                                           // nodes, whose activity is in the trace.
         try (var _ = MDC.putCloseable("simulated", "true")) {
             return simulation.run();
         } catch (InvariantViolation broken) {
@@ -116,28 +129,29 @@ public final class Simulation {
         director.begin();
         runUntil(scenario.faultMillis());
         director.heal(scenario.healLoss());
-        await("lies are found out", FOUND_OUT_MAX_MILLIS, liveness::isTruthful);
+        await("false driver successes are detected", FOUND_OUT_MAX_MILLIS, liveness::isTruthful);
         long bound = scenario.healLoss() < LOSSY ? EQUAL_MAX_MILLIS : EQUAL_MAX_LOSSY_MILLIS;
         if (scenario.acts().stream()
                 .anyMatch(act -> act instanceof ScenarioEvent.DiskFills full && full.node() == 0)) {
             bound +=
                     NodeCore.PUBLISH_AGAIN
-                            .toMillis(); // what the authority's full disk did not take
+                            .toMillis(); // Allow for the retry of records that did not fit on the
+                                         // authority's full disk.
         }
-        long equal = await("records become equal", bound, liveness::areRecordsEqual);
+        long equal = await("records converge", bound, liveness::areRecordsEqual);
         director.heal(0);
         long reached =
-                await("endpoints are believed", EQUAL_MAX_MILLIS, liveness::areEndpointsBelieved)
+                await("endpoints are trusted", EQUAL_MAX_MILLIS, liveness::areEndpointsBelieved)
                         + await(
-                                "plans mirror each other",
+                                "plans are symmetric",
                                 REACHED_MAX_MILLIS,
                                 liveness::arePlansMirrored)
                         + await("pods reach each other", REACHED_MAX_MILLIS, liveness::doPodsReach);
         await(
-                "services lead to the pods that run",
+                "service backends match the running pods",
                 SERVED_MAX_MILLIS,
                 new ServiceChecks(world)::areRight);
-        await("names lead to the pods that run", SERVED_MAX_MILLIS, names::areRight);
+        await("DNS answers match the running pods", SERVED_MAX_MILLIS, names::areRight);
         awaitQuiet();
         return new Outcome.Held(
                 scenario, world.timeline().happened(), names.answers(), equal, reached);
@@ -145,7 +159,7 @@ public final class Simulation {
 
     private void runUntil(long limit) {
         while (world.step(limit)) {
-            // the world goes on
+            // Each iteration runs one event.
         }
     }
 
@@ -155,7 +169,7 @@ public final class Simulation {
         while (lacks != null) {
             if (world.timeline().now() - from >= bound) {
                 throw new InvariantViolation(
-                        what, "after %d s still: %s".formatted(bound / 1_000, lacks));
+                        what, "still not satisfied after %d s: %s".formatted(bound / 1_000, lacks));
             }
             runUntil(world.timeline().now() + POLL_MILLIS);
             lacks = missing.get();
@@ -164,8 +178,7 @@ public final class Simulation {
     }
 
     /**
-     * When nothing changes, nothing is done, and what was reached stays so: in the end. A daemon
-     * may still find that a peer was silent for too long, and begin anew.
+     * Waits for a steady state in which no operations are applied to hosts and pods remain reachable. The period may restart, because an IKE daemon can still time out an unresponsive peer and reconnect.
      */
     private void awaitQuiet() {
         long from = world.timeline().now();
@@ -175,8 +188,8 @@ public final class Simulation {
         while (world.timeline().now() - quietSince < quiet) {
             if (quietSince - from > SETTLED_MAX_MILLIS) {
                 throw new InvariantViolation(
-                        "quiet when nothing changes",
-                        "operations go on and on, or: " + liveness.doPodsReach());
+                        "no operations in the steady state",
+                        "host operations do not stop, or pods are unreachable;" + " reachability problem: " + liveness.doPodsReach());
             }
             runUntil(world.timeline().now() + 1_000);
             long now = liveness.operations();

@@ -10,7 +10,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Many seeds, on two threads with a world each, until one breaks or all have held. */
+/**
+ * Simulates a range of seeds on two threads, until one scenario violates an invariant or all scenarios have passed.
+ */
 public final class Sweep {
     private static final int THREADS = 2;
     private static final long PROGRESS_NANOS = 5_000_000_000L;
@@ -32,7 +34,8 @@ public final class Sweep {
     }
 
     /**
-     * @param enough asked before each seed whether to stop there
+     * Creates a sweep over an inclusive range of seeds that can be stopped early.
+     * @param enough checked before each seed; the sweep stops when it returns true
      */
     public Sweep(long from, long to, Consumer<String> progress, BooleanSupplier enough) {
         this.first = from;
@@ -42,7 +45,9 @@ public final class Sweep {
         this.enough = enough;
     }
 
-    /** The first world that broke; null when all held. */
+    /**
+     * Runs the sweep and returns the first failure, or null if all scenarios passed. Blocks until both threads have finished.
+     */
     public Outcome.@Nullable Failed run() {
         var threads = new ArrayList<Thread>();
         for (int i = 0; i < THREADS; i++) {
@@ -59,28 +64,32 @@ public final class Sweep {
         return failed;
     }
 
-    /** How many worlds held. */
+    /**
+     * Returns the number of scenarios that have passed so far.
+     */
     public long held() {
         return held.get();
     }
 
-    /** How long after the last heal records were equal, over all worlds that held. */
+    /**
+     * Returns the quantiles of the time that records took to converge after faults stopped, over all passed scenarios.
+     */
     public synchronized Quantiles equalAfter() {
         return Quantiles.ofMillis(equalAfter);
     }
 
     /**
-     * What was seen so far, in a sentence, with how long after the last heal records were equal.
+     * Returns a one-line summary of the scenarios that have passed so far, including record convergence times.
      */
     public synchronized String summary() {
         var worlds =
-                "%d worlds held, from seed %d on; %d events; %d answers of DNS, all right"
+                ("%d scenarios passed, starting at seed %d; %d events; %d DNS" + " answers checked, all correct")
                         .formatted(held.get(), first, events.get(), answers.get());
         if (equalAfter.isEmpty()) {
             return worlds;
         }
         var after = equalAfter();
-        return "%s; records equal after the last heal: p50 %.1f s, p99 %.1f s, max %.1f s"
+        return "%s; record convergence after faults stopped: p50 %.1f s, p99 %.1f s, max %.1f s"
                 .formatted(worlds, after.p50Seconds(), after.p99Seconds(), after.maxSeconds());
     }
 

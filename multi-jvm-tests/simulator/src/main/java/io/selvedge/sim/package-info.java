@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The simulator: the code that ships, run in virtual time from one seed. {@link
- * io.selvedge.sim.SimulateCommand} measures gossip at scale; {@link io.selvedge.sim.Simulation}
- * runs a small fabric whole, on simulated machines, through whatever can go wrong.
+ * The deterministic simulator, which runs production code in virtual time from a single random seed. {@link io.selvedge.sim.SimulateCommand} measures gossip at scale. {@link io.selvedge.sim.Simulation} runs a complete small fabric on simulated hosts and injects faults.
  */
 @NullMarked
 package io.selvedge.sim;

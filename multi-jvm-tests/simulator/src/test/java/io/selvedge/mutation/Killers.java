@@ -14,8 +14,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * Runs the test class that it is given, or those of the core, the quick ones first, until one
- * fails.
+ * Runs tests against a mutant and exits at the first failure. Runs the test class given as the argument or, if the argument is empty, the tests of the core with the fastest first.
  */
 public final class Killers {
     static final int ALL_PASSED = 0;

@@ -11,16 +11,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change of one source that breaks a law.
- *
- * @param file from the project's folder
- * @param from text that stands once in the file
- * @param test the source of the one test that has to catch it; null for any of the core's
+ * A deliberate change to one source file that violates a property of the system.
+ * @param file the source file, relative to the project directory
+ * @param from the text to replace, which must occur exactly once in the file
+ * @param test the source file of the test that must catch the mutant, or null if any test of the core may catch it
  */
 record Mutant(String name, String breaks, Path file, String from, String to, @Nullable Path test) {
     private static final Pattern BLOCK = Pattern.compile("(?m)^## ");
 
-    /** Reads a list: see the head of {@code mutants.txt} for its form. */
+    /**
+     * Reads a list of mutants. The header of {@code mutants.txt} describes the format.
+     */
     static List<Mutant> read(Path list) throws IOException {
         var mutants = new ArrayList<Mutant>();
         for (var block : BLOCK.splitAsStream(Files.readString(list)).toList()) {
@@ -44,7 +45,7 @@ record Mutant(String name, String breaks, Path file, String from, String to, @Nu
             } else if (line.startsWith("+")) {
                 to.add(line.substring(1));
             } else if (!line.isBlank()) {
-                throw new IllegalArgumentException("none of ?, - and +: " + line);
+                throw new IllegalArgumentException("line does not start with ?, - or +: " + line);
             }
         }
         return new Mutant(
@@ -56,13 +57,15 @@ record Mutant(String name, String breaks, Path file, String from, String to, @Nu
                 test);
     }
 
-    /** The source with the change in it. */
+    /**
+     * Returns the content of the source file with the mutation applied.
+     */
     String source(Path project) throws IOException {
         var source = Files.readString(project.resolve(file));
         int at = source.indexOf(from);
         if (at < 0 || source.indexOf(from, at + 1) >= 0) {
             throw new IOException(
-                    "mutant %s: its text stands not once in %s; bring mutants.txt up to date"
+                    ("mutant %s: the text to replace does not occur exactly once in" + " %s; update mutants.txt")
                             .formatted(name, file));
         }
         return source.substring(0, at) + to + source.substring(at + from.length());

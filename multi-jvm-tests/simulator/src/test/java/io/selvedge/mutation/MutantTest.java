@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 class MutantTest {
     private static final Path PROJECT = Path.of("../..");
 
-    /** The lane that runs them is long, and would tell only then. */
+    /**
+     * Detects outdated mutants early. Otherwise only the slow mutation test suite would report them.
+     */
     @Test
     void whatEachChangesStandsInTheSources() throws IOException {
         var mutants = Mutant.read(PROJECT.resolve(Mutations.LIST));

@@ -15,8 +15,7 @@ import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compiles each mutant alone, lets its test or those of the core run on it in a JVM of its own, and
- * tells who caught it. Run by {@code ./selvedge mutations [REGEX]}; ends with 1 when one survives.
+ * Compiles each mutant separately, runs its test or the tests of the core against it in a new JVM, and prints the test that caught it. Run it with {@code ./selvedge mutations [REGEX]}. Exits with status 1 if a mutant survives.
  */
 public final class Mutations {
     static final Path LIST =
@@ -31,7 +30,9 @@ public final class Mutations {
         this.classpath = classpath;
     }
 
-    /** What became of a mutant; {@code by} is empty when it survived. */
+    /**
+     * The result of testing one mutant. {@code by} describes the test that caught the mutant, and is empty if the mutant survived.
+     */
     private record Fate(String by, long seconds) {}
 
     public static void main(String[] arguments) throws IOException, InterruptedException {
@@ -48,8 +49,7 @@ public final class Mutations {
             var failing = sound.add(mutant.test()) ? mutations.run(null, mutant.test()).by() : "";
             if (!failing.isEmpty()) {
                 System.out.println(
-                        "this fails without a mutant, and would catch each; mend it first: "
-                                + failing);
+                        "this test fails without a mutant, so it would appear to" + " catch every mutant; fix it first: " + failing);
                 System.exit(1);
             }
             var fate = mutations.run(mutant, mutant.test());
@@ -66,7 +66,9 @@ public final class Mutations {
                 mutant.name(), fate.seconds(), fate.by().isEmpty() ? "SURVIVED" : fate.by());
     }
 
-    /** Null runs the tests on the code as it is. */
+    /**
+     * Runs the tests against a mutant, or against the unmodified code if the mutant is null.
+     */
     private Fate run(@Nullable Mutant mutant, @Nullable Path test)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
@@ -106,10 +108,12 @@ public final class Mutations {
         }
     }
 
-    /** The first test that fails; a run that never ends is caught too. */
+    /**
+     * Returns the first failing test, or an empty string if all tests pass. A run that times out also catches the mutant.
+     */
     private String caughtBy(Path folder, @Nullable Path test)
             throws IOException, InterruptedException {
-        var said = folder.resolve("said");
+        var said = folder.resolve("output");
         var place =
                 test == null
                         ? List.of("multi-jvm-tests/simulator", "")
@@ -130,7 +134,7 @@ public final class Mutations {
                         .start();
         if (!process.waitFor(MINUTES_MAX, TimeUnit.MINUTES)) {
             process.destroyForcibly().waitFor();
-            return "it never ends";
+            return "timed out";
         }
         return switch (process.exitValue()) {
             case Killers.ALL_PASSED -> "";

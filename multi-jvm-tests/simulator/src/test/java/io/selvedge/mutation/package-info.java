@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Proof that the tests can fail: each listed mutant of the core is compiled alone and has to be
- * caught. Start at {@link io.selvedge.mutation.Mutations}.
+ * Mutation testing, which shows that the tests can fail. Each listed mutant of the core is compiled separately and must be caught by a test. The entry point is {@link io.selvedge.mutation.Mutations}.
  */
 @NullMarked
 package io.selvedge.mutation;

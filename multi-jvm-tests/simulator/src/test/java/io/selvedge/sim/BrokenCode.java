@@ -25,11 +25,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Code that does one thing wrong. */
+/**
+ * Variants of the code under test that each contain one deliberate bug.
+ */
 final class BrokenCode {
     private BrokenCode() {}
 
-    /** Plans from other statements than those that the node believes. */
+    /**
+     * A variant that computes the plan from other records than those that the node trusts.
+     */
     private interface OtherBelief extends CodeUnderTest {
         List<DecodedRecord> twist(List<DecodedRecord> held, RecordKey authority);
 
@@ -50,7 +54,9 @@ final class BrokenCode {
         }
     }
 
-    /** Changes the plan that the right code makes. */
+    /**
+     * A variant that modifies the plan that the correct code computes.
+     */
     private interface OtherPlan extends CodeUnderTest {
         Plan twist(Plan plan);
 
@@ -60,7 +66,9 @@ final class BrokenCode {
         }
     }
 
-    /** Changes the order of what is to be done. */
+    /**
+     * A variant that changes the order in which effects are executed.
+     */
     private interface OtherOrder extends CodeUnderTest {
         Predicate<FabricEffect> first();
 
@@ -73,7 +81,9 @@ final class BrokenCode {
         }
     }
 
-    /** And goes by what it once held, though the grant is let go as soon as its key is revoked. */
+    /**
+     * Returns code that ignores revocations. It also keeps using deleted records, because a node deletes a grant as soon as its key is revoked.
+     */
     static CodeUnderTest thatForgetsRevocations() {
         var onceHeld = new HashMap<Slot, DecodedRecord>();
         return (OtherBelief)
@@ -109,7 +119,9 @@ final class BrokenCode {
                 };
     }
 
-    /** Takes the highest grant of a node for the authority's, whoever wrote it. */
+    /**
+     * Returns code that treats the highest version of a node's grant as signed by the authority, regardless of its actual writer.
+     */
     static CodeUnderTest thatTrustsAnyGrant() {
         return (OtherBelief)
                 (held, authority) -> {

@@ -23,8 +23,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * That the simulator can fail: code that does one thing wrong breaks just the invariant that this
- * is about, in a small world that the code that ships gets through.
+ * Tests that the simulator detects bugs. Each deliberately broken variant must violate the expected invariant in a small scenario that the production code passes.
  */
 class BrokenCodeTest {
     private static final LinkFaults CORRUPT = new LinkFaults(0, 5, 5, 0, 0, 0.2, 0);
@@ -112,7 +111,9 @@ class BrokenCodeTest {
         return Arguments.of(invariant, code, scenario);
     }
 
-    /** A connector, two nodes of one site, and one behind a NAT that talks to the second. */
+    /**
+     * Returns a scenario with a connector, two nodes at one site, and a node behind NAT that shares a Community with the second of them.
+     */
     static Scenario world(ScenarioEvent... acts) {
         SortedSet<Integer> pair = new TreeSet<>(Set.of(2, 3));
         SortedSet<Integer> siteMates = new TreeSet<>(Set.of(1, 2));
@@ -131,7 +132,9 @@ class BrokenCodeTest {
                 0);
     }
 
-    /** Much news, so that much of it is corrupt. */
+    /**
+     * Returns many address changes, so that many record updates are sent and some of them are corrupted.
+     */
     private static ScenarioEvent[] moves() {
         var acts = new ArrayList<ScenarioEvent>();
         for (int i = 0; i < 10; i++) {

@@ -7,7 +7,9 @@ import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Simulates whole fabrics under faults, with seeds that follow from the seed of the test run. */
+/**
+ * Simulates whole fabrics under faults, with seeds derived from the seed of the test run.
+ */
 @Tag("search")
 class FreshSeedsIT {
     /** The number of seeds. {@code ./selvedge simulate chaos} runs longer searches. */

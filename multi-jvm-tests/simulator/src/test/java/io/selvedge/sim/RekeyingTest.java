@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Every tunnel is rekeyed each hour, and nobody is to notice. */
+/**
+ * Tests that rekeying, which happens hourly for every tunnel, does not change any route.
+ */
 class RekeyingTest {
     private static final long CALM = 30_000;
     private static final long END = 60_000;
@@ -38,13 +40,13 @@ class RekeyingTest {
         world.witness(new Invariants(world));
         new ScenarioRunner(world).begin();
         while (world.step(CALM)) {
-            // tunnels come
+            // run until the tunnels are established
         }
         var before = paths();
         assertThat(before).anyMatch(route -> route.contains("ipsec1"));
 
         while (world.step(END)) {
-            assertThat(paths()).as("at %d", world.timeline().now()).isEqualTo(before);
+            assertThat(paths()).as("routes at %d ms", world.timeline().now()).isEqualTo(before);
         }
     }
 

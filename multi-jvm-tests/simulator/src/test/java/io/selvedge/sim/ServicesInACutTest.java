@@ -16,8 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * While the cloud is away, and its API takes all their pods for not ready, the edges of a site
- * follow each other's pods (S3).
+ * Tests that the edges of a site track each other's Service endpoints while the cloud is unreachable and the Kubernetes API considers all their pods not ready.
  */
 class ServicesInACutTest {
     private static final int SERVICE = 1;
@@ -29,7 +28,8 @@ class ServicesInACutTest {
                                     new ScenarioEvent.Isolate(20_000, 0),
                                     new ScenarioEvent.Crash(30_000, 2, 1, true),
                                     new ScenarioEvent.PodStarts(
-                                            30_001, 2, SERVICE), // the step at which it crashes
+                                            30_001, 2, SERVICE), // triggers the step in which the node
+                                                                 // crashes
                                     new ScenarioEvent.Start(31_000, 2),
                                     new ScenarioEvent.PodEnds(70_000, 2, SERVICE),
                                     new ScenarioEvent.PodStarts(80_000, 1, SERVICE),
@@ -49,14 +49,14 @@ class ServicesInACutTest {
         assertThat(backends(1)).isEmpty();
         var moved = leadsToThePodOf(2, 1, 81_000);
         while (world.step(200_000)) {
-            assertThat(backends(2)).as("at %d", world.timeline().now()).isEqualTo(moved);
+            assertThat(backends(2)).as("backends at %d ms", world.timeline().now()).isEqualTo(moved);
         }
     }
 
     private List<IpAddress> leadsToThePodOf(int client, int node, long at) {
         runUntil(at);
         assertThat(backends(client))
-                .as("at %d", at)
+                .as("backends at %d ms", at)
                 .containsExactly(world.workloads().address(node, SERVICE));
         return backends(client);
     }
@@ -67,7 +67,7 @@ class ServicesInACutTest {
 
     private void runUntil(long millis) {
         while (world.step(millis)) {
-            // the world goes on
+            // each step advances the simulation
         }
     }
 }

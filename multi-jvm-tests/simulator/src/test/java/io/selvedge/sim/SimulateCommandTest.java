@@ -114,7 +114,7 @@ class SimulateCommandTest {
         return number(part(figures, part), key);
     }
 
-    @SuppressWarnings("unchecked") // a JSON object is a map by strings
+    @SuppressWarnings("unchecked") // a JSON object is a map with string keys
     private static Map<String, Object> part(Map<String, Object> figures, String key) {
         return (Map<String, Object>) Objects.requireNonNull(figures.get(key));
     }

@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Simulates whole fabrics under faults, with fixed seeds and with seeds that once failed. */
+/**
+ * Simulates whole fabrics under faults, with fixed seeds and with seeds that have failed in the past.
+ */
 @Tag("simulator")
 class SimulationIT {
     /** The number of fixed seeds. */
@@ -30,7 +32,7 @@ class SimulationIT {
             Integer.getInteger("selvedge.sim.calm", TestRun.isFull() ? 30 : 3);
 
     /**
-     * How long after the last heal records may differ, in 99 of 100 worlds, lossy ones included.
+     * The maximum 99th percentile of the time from the last healed fault until all replicas agree, including simulations with packet loss.
      */
     private static final double EQUAL_P99_SECONDS = 10;
 
@@ -70,13 +72,15 @@ class SimulationIT {
         }
     }
 
-    /** Tells what broke in full, made short first; the same goes to a file. */
+    /**
+     * Fails the test if the simulation violated an invariant. Shrinks the scenario first, and writes the full report to the failure message and to a file.
+     */
     static void assertNothingBroke(Outcome.@Nullable Failed failed) throws IOException {
         if (failed == null) {
             return;
         }
         long seed = failed.scenario().seed();
-        print("seed " + seed + " broke: " + failed.invariant());
+        print("seed " + seed + " violated the invariant: " + failed.invariant());
         var shrunk = Shrinker.shrink(failed, CodeUnderTest.SHIPPED, SHRINK_RUNS, _ -> {});
         var report = BreakReport.of(shrunk, seed, CodeUnderTest.SHIPPED);
         var target = Files.createDirectories(Path.of("target"));
@@ -84,7 +88,8 @@ class SimulationIT {
         throw new AssertionError(String.join("\n", report));
     }
 
-    @SuppressWarnings("SystemOut") // a run that is killed has said its seeds by then
+    @SuppressWarnings("SystemOut") // prints immediately, so that the seeds are known even if the
+                                   // run is killed
     static void print(String progress) {
         System.out.println(progress);
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** Tests of the command that simulates: small fabrics, from the options to the figures. */
+/**
+ * Tests that run the simulator: fault simulations with invariant checks, and the {@code simulate} command on small fabrics.
+ */
 @NullMarked
 package io.selvedge.sim;
 

@@ -21,13 +21,8 @@ import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Replaces the fixture that the tests of a class share, such as a lab, after one of them has
- * failed. A failed test may leave a node stopped or a link cut, which would fail the later tests.
- *
- * <p>The extension calls the class's {@link AfterAll} methods after the failed test, and its {@link
- * BeforeAll} methods before the next one. A failure of the former is reported with the failed test.
- * If the latter fail, the remaining tests are reported as skipped. Every test of the class must be
- * able to start from a new fixture. Tests of one class must not run concurrently.
+ * A JUnit extension that recreates the fixture shared by the tests of a class, such as a lab, after a test has failed. A failed test may leave a node stopped or a link cut, which would make the later tests fail too.
+ * <p>The extension calls the class's {@link AfterAll} methods after the failed test, and its {@link BeforeAll} methods before the next test. A teardown failure is reported with the failed test. If the setup fails, the remaining tests are reported as skipped. Every test of the class must be able to start from a new fixture. Tests of one class must not run concurrently.
  */
 public class ResetAfterFailure
         implements BeforeEachCallback, AfterEachCallback, InvocationInterceptor {
@@ -73,7 +68,9 @@ public class ResetAfterFailure
         }
     }
 
-    /** Resets whatever an extension, and not the test class, has set up. Does nothing here. */
+    /**
+     * Called after the fixture has been torn down, so that subclasses can reset state that an extension has set up. The default implementation does nothing.
+     */
     protected void afterTearDown(ExtensionContext context) {}
 
     @Override
@@ -93,7 +90,8 @@ public class ResetAfterFailure
             ExtensionContext context,
             Class<? extends Annotation> annotation,
             HierarchyTraversalMode order) {
-        // The class's context owns what is resolved for these methods, such as a @TempDir.
+        // Use the class's context, because it owns the parameters resolved for these methods, such
+        // as a @TempDir.
         var invoker = classContext(context).getExecutableInvoker();
         var type = context.getRequiredTestClass();
         for (var method : AnnotationSupport.findAnnotatedMethods(type, annotation, order)) {

@@ -30,7 +30,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Asks the authority: over the socket of the cloud node that one is on, or over HTTPS. */
+/**
+ * A client for the authority's API. Connects to the Unix socket of a local node or a lab node, or to a remote cloud node over HTTPS.
+ */
 final class AuthorityClient implements FabricApi {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -39,13 +41,13 @@ final class AuthorityClient implements FabricApi {
     @Option(
             names = "--api",
             paramLabel = "URL",
-            description = "The API of any cloud node, https://address:port; needs --enrolment.")
+            description = "URL of any cloud node's API, as https://address:port. Requires --enrolment.")
     private @Nullable URI api;
 
     @Option(
             names = "--enrolment",
-            paramLabel = "FOLDER",
-            description = "Where the certificate lies with which to ask.")
+            paramLabel = "DIR",
+            description = "Enrollment directory that contains the client certificate for --api.")
     private @Nullable Path enrolment;
 
     @Mixin private final LabSelector lab;
@@ -54,7 +56,9 @@ final class AuthorityClient implements FabricApi {
         this(new NodeSocket(), null);
     }
 
-    /** Of whom a question names. */
+    /**
+     * Creates a client for the node or lab that the command-line arguments select.
+     */
     AuthorityClient(FastPathArgs question) {
         this(new NodeSocket(question), question.whom().get("--lab"));
     }
@@ -80,7 +84,10 @@ final class AuthorityClient implements FabricApi {
                 : get("/v1/" + question, parameters);
     }
 
-    /** Asks the authority; a {@link CommandException} says why there is no answer. */
+    /**
+     * Sends a GET request to the authority and returns the response body.
+     * @throws CommandException if no target is configured or the request is rejected
+     */
     Map<?, ?> get(String path, Map<String, String> parameters) throws IOException {
         var query =
                 parameters.entrySet().stream()
@@ -92,12 +99,14 @@ final class AuthorityClient implements FabricApi {
         }
         if (api != null || enrolment != null) {
             throw new CommandException(
-                    ExitCode.USAGE, "--api and --enrolment go together: add the other one");
+                    ExitCode.USAGE, "--api and --enrolment must be used together; add the missing option");
         }
         return NodeSocket.line(socket(null), "GET " + target);
     }
 
-    /** A node of a lab speaks for itself, also while it is cut off. */
+    /**
+     * Returns the socket to query about the given node. A lab node is queried directly, so that it can respond even while it is disconnected from the cloud.
+     */
     private Path socket(@Nullable String of) {
         var local = lab.isGiven() ? Optional.<Path>empty() : node.path();
         return local.or(() -> lab.socket(of))
@@ -111,7 +120,7 @@ final class AuthorityClient implements FabricApi {
     private static Map<?, ?> overHttps(URI api, Path enrolment, String target) throws IOException {
         if (!"https".equals(api.getScheme())) {
             throw new CommandException(
-                    ExitCode.USAGE, "--api is %s, but the API speaks https alone".formatted(api));
+                    ExitCode.USAGE, "invalid --api URL %s: the API supports only https".formatted(api));
         }
         var request = HttpRequest.newBuilder(api.resolve(target)).timeout(PATIENCE).build();
         try (var client =

@@ -20,10 +20,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge authority}: what an operator keeps of the authority, and how it comes back. */
+/**
+ * Implements {@code selvedge authority}, which backs up and restores the authority's journal and keys.
+ */
 @Command(
         name = "authority",
-        description = "Back up, restore or rebuild the authority; see docs/authority-backup.md.",
+        description = "Back up, restore or rebuild the authority. See docs/authority-backup.md.",
         footer = {
             "  selvedge authority export --config /etc/selvedge/node.conf backup.gz",
             "  selvedge authority import --config /etc/selvedge/node.conf backup.gz"
@@ -34,7 +36,7 @@ final class AuthorityCommand extends CommandGroup {
 
     @Command(
             name = "export",
-            description = "Write the whole journal to a file, also while the authority runs.",
+            description = "Export the authority's journal to a backup file. The authority can" + " keep running.",
             footer = {
                 "  selvedge authority export --config /etc/selvedge/node.conf backup.gz",
                 "  selvedge authority export --config /etc/selvedge/node.conf --with-key backup.gz"
@@ -42,7 +44,7 @@ final class AuthorityCommand extends CommandGroup {
     int export(
             @Mixin AuthorityOptions options,
             @Mixin PassphraseOptions key,
-            @Parameters(paramLabel = "FILE", description = "New; compressed if it ends in .gz.")
+            @Parameters(paramLabel = "FILE", description = "Backup file to create. It is compressed if the name ends in .gz.")
                     Path file)
             throws IOException {
         var place = options.place();
@@ -50,44 +52,42 @@ final class AuthorityCommand extends CommandGroup {
         long rows = place.export(file, passphrase);
         CommandSummary.print(
                 out(),
-                "%s: %,d rows of %s, fabric %s; read again and whole"
+                "created and verified backup %s: %,d rows from journal %s, fabric %s"
                         .formatted(file, rows, place.journal(), place.cluster()),
                 secrets(passphrase != null, place.secrets().areWhole()),
-                "keep it where this machine's end does not reach it",
-                "to bring it back: selvedge authority import "
-                        + (passphrase == null ? "" : "--with-key --passphrase-file FILE ")
-                        + file);
+                "store the backup on another host, so that it survives the loss of this one",
+                "to restore the backup, run: selvedge authority import " + (passphrase == null ? "" : "--with-key --passphrase-file FILE ") + file);
         return 0;
     }
 
     @Command(
             name = "import",
-            description = "Fill an empty journal from such a file, while no authority runs.",
+            description = "Restore a backup into an empty journal. The authority must be stopped.",
             footer = "  selvedge authority import --config /etc/selvedge/node.conf backup.gz")
     int restore(
             @Mixin AuthorityOptions options,
             @Mixin PassphraseOptions key,
-            @Parameters(paramLabel = "FILE", description = "What export wrote.") Path file)
+            @Parameters(paramLabel = "FILE", description = "Backup file created by 'selvedge authority export'.") Path file)
             throws IOException {
         var place = options.place();
         long rows = place.restore(file, key.passphrase());
         CommandSummary.print(
                 out(),
-                "%s is in %s: %,d rows, with what begins a new epoch"
+                ("restored %s into journal %s: %,d rows, including one that starts a" + " new epoch")
                         .formatted(file, place.journal(), rows),
                 complete(place, AuthorityRebuilder.read(place)));
         CommandSummary.next(
                 out(),
-                "start the cloud nodes: the authority goes on above what the fabric holds",
-                "then see that all is as it was: selvedge status");
+                "start the cloud nodes; the authority republishes its records with" + " higher version numbers",
+                "then verify the restored state: selvedge status");
         return 0;
     }
 
     @Command(
             name = "certify",
             description = {
-                "After the CA was lost: give this cloud node a certificate of the new one. Nodes that joined",
-                "before have to join anew."
+                "Issue this cloud node a certificate from the new CA, after the old" + " CA was lost.",
+                "Nodes that joined under the old CA must join again."
             },
             footer = "  selvedge authority certify --config /etc/selvedge/node.conf")
     int certify(@Mixin AuthorityOptions options) throws IOException {
@@ -96,27 +96,29 @@ final class AuthorityCommand extends CommandGroup {
         if (folders == null) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "this node has no authority's folder: do it on the one that reads the manifests");
+                    "this node has no authority directory; run this command on the" + " cloud node that reads the manifests");
         }
         new AuthorityFolder(folders.state())
                 .certify(place.enrolment().resolveSibling(""), options.identity().grant());
         CommandSummary.print(
                 out(),
-                "%s has a certificate of the CA in %s".formatted(place.node(), folders.state()),
-                "start it again, then have each other node join anew: see docs/authority-backup.md");
+                "node %s now has a certificate from the CA in %s".formatted(place.node(), folders.state()),
+                "restart this node, then have every other node join again; see" + " docs/authority-backup.md");
         return 0;
     }
 
     private static String secrets(boolean wanted, boolean whole) {
         if (!wanted) {
-            return "it has no private keys: keep one that was taken --with-key, too";
+            return "the backup contains no private keys; also keep a backup created with" + " --with-key";
         }
         return whole
-                ? "it has the authority's private key and the CA of the nodes' certificates"
-                : "it has the authority's private key, and no CA: that is where the manifests are read";
+                ? "the backup contains the authority's private key and the CA that" + " signs node certificates"
+                : "the backup contains the authority's private key but not the CA," + " which is stored on the cloud node that reads the manifests";
     }
 
-    /** Brings back what nodes know of a lost folder; sentences on the rest. */
+    /**
+     * Restores the missing files of the authority directory from the records that nodes store. Returns a warning for anything that could not be restored.
+     */
     static String[] complete(AuthorityLocation place, AuthorityRebuilder lost) throws IOException {
         var folders = place.folders();
         if (folders == null || Files.notExists(place.key())) {

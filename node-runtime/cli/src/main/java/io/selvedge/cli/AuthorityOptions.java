@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Whose authority a command is about. */
+/**
+ * Command-line options that select the authority that a command operates on.
+ */
 final class AuthorityOptions {
     @Mixin private ManifestsOptions node = new ManifestsOptions();
 
@@ -21,11 +23,12 @@ final class AuthorityOptions {
             names = "--key",
             paramLabel = "FILE",
             description =
-                    "The authority's private key; else the one that authority.key of the settings"
-                            + " names.")
+                    "File with the authority's private key (default: the" + " authority.key setting).")
     private @Nullable Path key;
 
-    /** Who the node is that holds it. */
+    /**
+     * Loads the identity of the cloud node that runs the authority.
+     */
     Identity identity() throws IOException {
         return Identity.load(NodeSettings.load(node.config()).enrolment());
     }

@@ -23,21 +23,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code selvedge train-keys}: the keys with which {@link CdsTrainingCommand} plays two nodes. An
- * edge, as which that runs, has nothing to make keys with. The classes of this run are the archive
- * of the command line, so it also plays what people type.
+ * Implements the hidden command that generates keys for the two nodes that {@link CdsTrainingCommand} runs. That command runs on an edge's class path, which cannot generate the keys itself.
+ * <p>The classes loaded by this run become the class data sharing (CDS) archive of the CLI, so the run also executes common commands.
  */
 @Command(
         name = "train-keys",
         hidden = true,
-        description = "Make the keys that 'train' needs.",
+        description = "Generate the keys that 'cds-train' needs.",
         footer = "  selvedge train-keys --folder keys")
 final class CdsKeysCommand implements Callable<Integer> {
     @Option(
             names = "--folder",
             required = true,
-            paramLabel = "FOLDER",
-            description = "Where to write them.")
+            paramLabel = "DIR",
+            description = "Directory to write the keys to.")
     private Path folder = Path.of("");
 
     @Override

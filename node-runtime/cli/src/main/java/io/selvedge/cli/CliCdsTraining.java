@@ -17,7 +17,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Commands as people type them, to a cloud node that has something to tell of each kind. */
+/**
+ * Runs common CLI commands against a fake cloud node, so that the JVM can record the loaded classes in a class data sharing (CDS) archive. The canned responses contain every kind of item.
+ */
 public final class CliCdsTraining {
     private static final String SOMETHING =
             """
@@ -50,8 +52,8 @@ public final class CliCdsTraining {
     private CliCdsTraining() {}
 
     /**
-     * Takes a folder, and plays {@link FastPathArgs}s alone, however they may end. An AOT cache
-     * (JEP 483) loads all that it has at each start, so it pays only where most of that is needed.
+     * Runs only the commands that {@link FastPathArgs} handles, with every kind of response. The only argument is a working directory.
+     * <p>An AOT cache (JEP 483) loads all of its classes at every start, so it helps only commands that need most of them.
      */
     public static void main(String[] arguments) throws IOException {
         var folder = Path.of(arguments[0]);
@@ -89,7 +91,9 @@ public final class CliCdsTraining {
         }
     }
 
-    /** No {@code LineServer}, whose logger would be recorded too. */
+    /**
+     * Serves a fixed response on a Unix socket. Does not use {@code LineServer}, whose logging classes would also end up in the archive.
+     */
     private static ServerSocketChannel serve(Path socket, String answer) throws IOException {
         Files.deleteIfExists(socket);
         var server =
@@ -103,7 +107,7 @@ public final class CliCdsTraining {
                             client.read(ByteBuffer.allocate(1_024));
                             client.write(StandardCharsets.UTF_8.encode(answer));
                         } catch (IOException over) {
-                            // Whoever asked says so.
+                            // The client reports the failure.
                         }
                     }
                 });
@@ -120,7 +124,7 @@ public final class CliCdsTraining {
                         ? Selvedge.commandLine(arguments).setOut(nobody).execute(arguments)
                         : question.print(answer, nobody, nobody, Selvedge::commandLine);
         if (code == ExitCode.USAGE.code()) {
-            throw new IllegalStateException("'%s' ended with %d".formatted(line, code));
+            throw new IllegalStateException("training command '%s' exited with code %d".formatted(line, code));
         }
     }
 }

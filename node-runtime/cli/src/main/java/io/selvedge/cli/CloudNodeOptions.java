@@ -9,7 +9,9 @@ import io.selvedge.node.settings.NodeSettings;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
 
-/** The cloud node of this machine, where the authority reads who may be a node. */
+/**
+ * Command-line options that select the local cloud node whose authority reads the manifests and node registrations.
+ */
 final class CloudNodeOptions {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
@@ -28,7 +30,9 @@ final class CloudNodeOptions {
         return new NodeEnrolment(AuthorityFolder.of(folders), folders.intent(), running());
     }
 
-    /** New machines of a lab reach only who listens in its cloud node's network. */
+    /**
+     * Fails if the target is a lab and this process runs outside the network namespace of the lab's cloud node. New lab hosts can reach only listeners in that namespace.
+     */
     void requireItsNetwork() {
         manifests.requireLabNetwork();
     }

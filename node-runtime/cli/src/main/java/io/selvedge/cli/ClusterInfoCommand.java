@@ -18,12 +18,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge cluster-info}: a fabric at a glance (O2). */
+/**
+ * Implements {@code selvedge cluster-info}, which prints a summary of the cluster's configuration.
+ */
 @Command(
         name = "cluster-info",
         description =
-                "Tell this cluster's name, network plugin, prefixes and connectors, as they count now.",
-        footer = {"On the cloud node that reads the manifests:", "  selvedge cluster-info"})
+                "Show the cluster's name, CNI plugin, CIDRs and connectors, as" + " currently in effect.",
+        footer = {"Run this on the cloud node that reads the manifests:", "  selvedge cluster-info"})
 final class ClusterInfoCommand implements Callable<Integer> {
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
     @Mixin private OutputOption output = new OutputOption();
@@ -52,7 +54,7 @@ final class ClusterInfoCommand implements Callable<Integer> {
         fields.put("zones", texts(intent.nodes().values().stream().map(Intent.NodeIntent::zone)));
         fields.put("nodes", intent.nodes().size());
         fields.put("communities", intent.communities().size());
-        var table = new Table("OF THE CLUSTER", "");
+        var table = new Table("CLUSTER PROPERTY", "");
         var shown = new JsonView(fields);
         fields.forEach((name, value) ->
                 table.row(name, value instanceof List ? shown.list(name) : shown.text(name)));

@@ -8,13 +8,15 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge completion}: what a shell needs to complete commands and options. */
+/**
+ * Implements {@code selvedge completion}, which prints a shell completion script.
+ */
 @Command(
         name = "completion",
-        description = "Print a script with which a shell completes commands and options.",
+        description = "Print a shell completion script for commands and options.",
         footer = {
             "  selvedge completion bash",
-            "In this shell, or in ~/.bashrc for all:",
+            "To enable completion, run this line or add it to ~/.bashrc:",
             "  source <(selvedge completion bash)"
         })
 final class CompletionCommand implements Runnable {
@@ -24,7 +26,7 @@ final class CompletionCommand implements Runnable {
 
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(paramLabel = "SHELL", description = "Which shell: ${COMPLETION-CANDIDATES}.")
+    @Parameters(paramLabel = "SHELL", description = "Shell to generate the script for: ${COMPLETION-CANDIDATES}.")
     private Shell shell = Shell.bash;
 
     @Override

@@ -21,11 +21,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge diff}. */
+/**
+ * Implements {@code selvedge diff}, which previews the effect of a manifest change without applying it.
+ */
 @Command(
         name = "diff",
         description =
-                "The nodes, tunnels and filter pairs that a change of manifests would make or end.",
+                "Preview how a manifest change would affect nodes, tunnels and pod" + " traffic filters.",
         footer = {
             "  selvedge diff communities.yaml",
             "  selvedge diff --delete community/line-1 -o json"
@@ -39,7 +41,7 @@ final class DiffCommand implements Callable<Integer> {
     @Option(
             names = "--delete",
             paramLabel = "NAME",
-            description = "What would be deleted: a file, or one object as KIND/NAME.")
+            description = "Preview the deletion of a manifest file, or of one object given as KIND/NAME.")
     private @Nullable String delete;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -58,14 +60,14 @@ final class DiffCommand implements Callable<Integer> {
     }
 
     private static String text(Forecast forecast) {
-        var table = new Table("", "WHAT", "", "", "WHY");
+        var table = new Table("", "KIND", "", "", "REASON");
         for (var node : forecast.nodes()) {
             var says = new ArrayList<String>();
             if (!node.says().isEmpty()) {
                 says.add(node.says());
             }
             if (forecast.unenrolled().contains(node.name())) {
-                says.add("once enrolled");
+                says.add("takes effect after enrollment");
             }
             table.row(node.turn().sign(), "node", node.name(), "", String.join("; ", says));
         }
@@ -121,7 +123,9 @@ final class DiffCommand implements Callable<Integer> {
         return document;
     }
 
-    /** What every change begins with. */
+    /**
+     * Returns a mutable map with the JSON fields that all kinds of change have in common.
+     */
     static Map<String, Object> fields(Forecast.Turn turn) {
         var fields = new LinkedHashMap<String, Object>();
         fields.put("turn", turn.toString());

@@ -16,12 +16,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge enrol authority}: who grants and revokes in a fabric. */
+/**
+ * Implements {@code selvedge enroll authority}, which creates the authority that admits nodes to a fabric and revokes them.
+ */
 @Command(
         name = "authority",
-        description = "Make a fabric's authority, and have the root name it.",
+        description = "Create the authority of a fabric and authorize it with the root key.",
         footer =
-                "  selvedge enrol authority --fabric beijing --root /media/usb/root --to authority")
+                "  selvedge enroll authority --fabric beijing --root" + " /media/usb/root --to authority")
 final class EnrolAuthorityCommand implements Callable<Integer> {
     private static final Pattern FABRIC = Pattern.compile("[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?");
 
@@ -29,21 +31,21 @@ final class EnrolAuthorityCommand implements Callable<Integer> {
             names = "--fabric",
             required = true,
             paramLabel = "NAME",
-            description = "As metadata.name of the Fabric manifest.")
+            description = "Name of the fabric. Must match metadata.name in the Fabric manifest.")
     private String fabric = "";
 
     @Option(
             names = "--root",
             required = true,
-            paramLabel = "FOLDER",
-            description = "What 'enrol root' made.")
+            paramLabel = "DIR",
+            description = "Root key directory created by 'selvedge enroll root'.")
     private Path root = Path.of("");
 
     @Option(
             names = "--to",
             required = true,
-            paramLabel = "FOLDER",
-            description = "New; the cloud node that publishes will need it.")
+            paramLabel = "DIR",
+            description = "Authority directory to create. The cloud node that reads the manifests" + " needs it.")
     private Path folder = Path.of("");
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -53,18 +55,18 @@ final class EnrolAuthorityCommand implements Callable<Integer> {
         if (!FABRIC.matcher(fabric).matches()) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "--fabric '%s' is no name: use up to 63 lower-case letters, digits and '-'"
+                    ("invalid --fabric name '%s': use up to 63 lower-case letters," + " digits and '-'")
                             .formatted(fabric));
         }
         var signer = new RootFolder(root).signer();
         AuthorityFolder.make(folder, signer, fabric, new SecureRandom());
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                "%s is the authority of %s, under the root %s"
+                "created authority directory %s for fabric %s, authorized by root key %s"
                         .formatted(folder, fabric, signer.key()),
-                "who has it can grant and revoke: keep a copy where you keep such keys",
-                "put %s away: nothing needs it until an authority is replaced".formatted(root),
-                "next: selvedge enrol node --authority %s --manifests FOLDER --to FOLDER"
+                "anyone with this directory can admit and revoke nodes; keep a copy" + " in secure storage",
+                "store %s offline; you need it again only to replace an authority".formatted(root),
+                "next: selvedge enroll node --authority %s --manifests DIR --to DIR"
                         .formatted(folder));
         return 0;
     }

@@ -5,18 +5,20 @@ package io.selvedge.cli;
 import io.selvedge.cli.support.CommandGroup;
 import picocli.CommandLine.Command;
 
-/** {@code selvedge enrol}: from nothing to folders that nodes start from. */
+/**
+ * Implements {@code selvedge enroll}, the command group that creates the keys of a new fabric and the enrollment directories of its nodes.
+ */
 @Command(
         name = "enrol",
         description = {
-            "Make a fabric's root and authority, and the folders that nodes start from.",
-            "docs/enrolment.md tells the whole way."
+            "Create a fabric's root key and authority, and the enrollment" + " directories of its nodes.",
+            "See docs/enrolment.md for the full procedure."
         },
         footer = {
-            "A new fabric, on a machine that you trust:",
-            "  selvedge enrol root --to /media/usb/root",
-            "  selvedge enrol authority --fabric beijing --root /media/usb/root --to authority",
-            "  selvedge enrol node --authority authority --manifests intent --to enrolled"
+            "To create a new fabric, run these commands on a trusted host:",
+            "  selvedge enroll root --to /media/usb/root",
+            "  selvedge enroll authority --fabric beijing --root /media/usb/root" + " --to authority",
+            "  selvedge enroll node --authority authority --manifests intent --to enrolled"
         },
         subcommands = {
             EnrolRootCommand.class,

@@ -17,18 +17,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge enrol first}: what the pod of a chart's connector does at its first start. */
+/**
+ * Implements {@code selvedge enroll connector}, which the connector pod of the Helm chart runs on its first start.
+ */
 @Command(
         name = "first",
         description = {
-            "Make this machine the first connector of its Kubernetes cluster, as its pod does by itself. Waits",
-            "for the Secret 'authority', and deletes it once it is on this disk."
+            "Enroll this host as the first connector of its Kubernetes cluster.",
+            "The connector pod runs this automatically. The command waits for the" + " Secret 'authority', saves it to the local disk and then deletes the" + " Secret."
         },
-        footer = "  selvedge enrol first cloud1")
+        footer = "  selvedge enroll connector cloud1")
 final class EnrolFirstCommand implements Callable<Integer> {
     private static final Duration LOOK = Duration.ofSeconds(1);
 
-    @Parameters(paramLabel = "NODE", description = "The name of this machine's Node.")
+    @Parameters(paramLabel = "NODE", description = "Name of this host's Kubernetes Node.")
     private String node = "";
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -50,7 +52,7 @@ final class EnrolFirstCommand implements Callable<Integer> {
             }
         }
         CommandSummary.print(
-                out, "this machine is %s, by %s".formatted(node, NodeSettings.INSTALLED));
+                out, "this host is enrolled as %s; its configuration is in %s".formatted(node, NodeSettings.INSTALLED));
         return ExitCode.DONE.code();
     }
 }

@@ -27,15 +27,17 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge enrol node}: the folders that nodes start from. */
+/**
+ * Implements {@code selvedge enroll node}, which creates the enrollment directories that nodes need in order to start.
+ */
 @Command(
         name = "node",
-        description = "Make the folders that nodes start from: keys, a grant, a certificate.",
+        description = "Create an enrollment directory for each node, with its keys, grant and" + " certificate.",
         footer = {
-            "All nodes of a new fabric:",
-            "  selvedge enrol node --authority authority --manifests intent --to enrolled",
-            "One more, on the cloud node that publishes, while it runs:",
-            "  selvedge enrol node edge5 --authority /var/lib/selvedge/authority \\",
+            "To enroll all nodes of a new fabric:",
+            "  selvedge enroll node --authority authority --manifests intent --to enrolled",
+            "To add a node while the authority is running, on the cloud node that" + " reads the manifests:",
+            "  selvedge enroll node edge5 --authority /var/lib/selvedge/authority \\",
             "    --manifests /etc/selvedge/intent --from /var/lib/selvedge/node --to enrolled"
         })
 final class EnrolNodeCommand implements Callable<Integer> {
@@ -44,49 +46,48 @@ final class EnrolNodeCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..*",
             paramLabel = "NAME",
-            description = "Nodes of the manifests; else all that are not registered yet.")
+            description = "Nodes to enroll (default: all nodes in the manifests that are not" + " registered yet).")
     private List<String> names = List.of();
 
     @Option(
             names = "--authority",
             required = true,
-            paramLabel = "FOLDER",
-            description = "What 'enrol authority' made.")
+            paramLabel = "DIR",
+            description = "Authority directory created by 'selvedge enroll authority'.")
     private Path authority = Path.of("");
 
     @Option(
             names = "--manifests",
             required = true,
-            paramLabel = "FOLDER",
-            description = "The manifests of the fabric, of its nodes and Communities.")
+            paramLabel = "DIR",
+            description = "Directory with the Fabric, Node and Community manifests.")
     private Path manifests = Path.of("");
 
     @Option(
             names = "--to",
             required = true,
-            paramLabel = "FOLDER",
-            description = "Each node's folder is made in it, under the node's name.")
+            paramLabel = "DIR",
+            description = "Output directory. Each node gets a subdirectory named after it.")
     private Path folder = Path.of("");
 
     @Option(
             names = "--journal",
             paramLabel = "URL",
             description =
-                    "The authority's journal, as selvedge.node.authority.journal says it; else a"
-                            + " file in its folder.")
+                    "The authority's journal, as in the setting" + " selvedge.node.authority.journal (default: a file in the" + " authority directory).")
     private @Nullable String journal;
 
     @Option(
             names = "--password-file",
             paramLabel = "FILE",
             defaultValue = "",
-            description = "Of the journal, as selvedge.node.authority.password-file.")
+            description = "File with the journal's database password, as in the setting" + " selvedge.node.authority.password-file.")
     private String passwordFile = "";
 
     @Option(
             names = "--from",
             paramLabel = "DATA_DIR",
-            description = "The data-dir of the cloud node on which the authority runs, if it does.")
+            description = "The data-dir of the cloud node that runs the authority. Required while" + " the authority is running.")
     private @Nullable Path from;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -101,7 +102,7 @@ final class EnrolNodeCommand implements Callable<Integer> {
         var enrolment = new NodeEnrolment(new AuthorityFolder(authority), manifests, decisions);
         var folders = folders(enrolment);
         if (folders.isEmpty()) {
-            out().printf("every node of %s is registered already%n", manifests);
+            out().printf("all nodes declared in %s are already registered%n", manifests);
             return 0;
         }
         var enrolled = enrolment.enrol(folders);
@@ -124,7 +125,9 @@ final class EnrolNodeCommand implements Callable<Integer> {
         return folders;
     }
 
-    /** Whether a crash ended an enrolment that the same again goes on with. */
+    /**
+     * Returns whether the node has an interrupted enrollment, which running the command again resumes.
+     */
     private boolean isBegun(String name) {
         return NodeEnrolment.isBegun(folder.resolve(name));
     }
@@ -146,13 +149,13 @@ final class EnrolNodeCommand implements Callable<Integer> {
         var state = authority.toAbsolutePath();
         out().printf(
                         """
-                          - bring each folder to its node, as /etc/selvedge/enrolment, and keep no copy
-                          - give each /etc/selvedge/node.conf, with its own name
+                          - move each directory to its node as /etc/selvedge/enrolment, and do not keep a copy
+                          - on each node, create /etc/selvedge/node.conf with the name of that node:
                               selvedge.node { name = %s, data-dir = /var/lib/selvedge/node, enrolment = /etc/selvedge/enrolment }
-                          - the one cloud node that publishes has also
+                          - on the one cloud node that reads the manifests, also add:
                               selvedge.node.intent { folder = "%s", registrations = "%s", state = "%s" }
                               selvedge.node.authority.journal = "%s"
-                          - start each, now and at every boot: selvedge node install --config /etc/selvedge/node.conf
+                          - start each node and enable it at boot: selvedge node install --config /etc/selvedge/node.conf
                         """,
                         first.name(),
                         manifests.toAbsolutePath(),

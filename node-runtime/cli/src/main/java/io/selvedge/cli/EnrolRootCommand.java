@@ -13,17 +13,19 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge enrol root}: the key above all authorities. */
+/**
+ * Implements {@code selvedge enroll root}, which creates the offline root key that authorizes a fabric's authorities.
+ */
 @Command(
         name = "root",
-        description = "Make the key above all authorities, which never lies on a node.",
-        footer = "  selvedge enrol root --to /media/usb/root")
+        description = "Create the root key of a new fabric. Keep it offline, never on a node.",
+        footer = "  selvedge enroll root --to /media/usb/root")
 final class EnrolRootCommand implements Callable<Integer> {
     @Option(
             names = "--to",
             required = true,
-            paramLabel = "FOLDER",
-            description = "New; best on a disk that you can put away.")
+            paramLabel = "DIR",
+            description = "Directory to create, preferably on removable storage.")
     private Path folder = Path.of("");
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -33,11 +35,11 @@ final class EnrolRootCommand implements Callable<Integer> {
         var root = RootFolder.make(folder, new SecureRandom());
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                "%s is the root of a new fabric, %s".formatted(folder, root.signer().key()),
-                "keep a second copy: without it no lost authority can be replaced",
-                "who has %s rules the fabric: put it away once the authority is made"
+                "created the root key of a new fabric in %s, with public key %s".formatted(folder, root.signer().key()),
+                "keep a second copy; without the root key you cannot replace a lost" + " authority",
+                ("anyone with %s controls the fabric; store it offline after you" + " create the authority")
                         .formatted(root.key()),
-                "next: selvedge enrol authority --fabric NAME --root %s --to FOLDER"
+                "next: selvedge enroll authority --fabric NAME --root %s --to DIR"
                         .formatted(folder));
         return 0;
     }

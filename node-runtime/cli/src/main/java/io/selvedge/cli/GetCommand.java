@@ -20,12 +20,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge get}. */
+/**
+ * Implements {@code selvedge get}, which lists the objects in the authority's manifests.
+ */
 @Command(
         name = "get",
         description = {
-            "What the manifests want: where each object stands, and whether it counts, or what it last",
-            "was does (as-before), or nothing of it."
+            "List the objects in the manifests, with their source file and status.",
+            "The status is accepted, last-good (the object is invalid and its last" + " valid version stays in effect) or rejected."
         },
         footer = {"  selvedge get", "  selvedge get node edge1 -o yaml"})
 final class GetCommand implements Callable<Integer> {
@@ -42,17 +44,17 @@ final class GetCommand implements Callable<Integer> {
             index = "0",
             arity = "0..1",
             paramLabel = "KIND",
-            description = "node, community, fabric, service, endpointslice or cluster.")
+            description = "Kind of object to list: node, community, fabric, service," + " endpointslice or cluster.")
     private @Nullable String kind;
 
-    @Parameters(index = "1", arity = "0..1", paramLabel = "NAME", description = "Only this one.")
+    @Parameters(index = "1", arity = "0..1", paramLabel = "NAME", description = "Show only the object with this name.")
     private @Nullable String name;
 
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
             description =
-                    "text, json, or yaml for manifests of what counts (default: ${DEFAULT-VALUE}).")
+                    "Output format: text, json, or yaml to print the manifests in" + " effect (default: ${DEFAULT-VALUE}).")
     private Format format = Format.text;
 
     @Override
@@ -64,8 +66,8 @@ final class GetCommand implements Callable<Integer> {
             if (all.isEmpty()) {
                 throw new CommandException(
                         ExitCode.NOT_FOUND,
-                        "no manifest is of a %s%s; see: selvedge get"
-                                .formatted(asked, name == null ? "" : " called " + name));
+                        ("no %s%s found in the manifests; to list all objects, run:" + " selvedge get")
+                                .formatted(asked, name == null ? "" : " named " + name));
             }
         }
         var out = spec.commandLine().getOut();
@@ -80,7 +82,7 @@ final class GetCommand implements Callable<Integer> {
     }
 
     private static String table(List<ObjectStatus> objects) {
-        var table = new Table("KIND", "NAME", "WHERE", "STANDING");
+        var table = new Table("KIND", "NAME", "SOURCE", "STATUS");
         for (var object : objects) {
             var where = object.line() == 0 ? object.file() : object.file() + ":" + object.line();
             table.row(object.kind(), object.name(), where, object.standing().toString());

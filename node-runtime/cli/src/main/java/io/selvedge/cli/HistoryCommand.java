@@ -21,12 +21,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge history}: what happened to something, with its causes. */
+/**
+ * Implements {@code selvedge history}, which shows the audit events of an object and their causes.
+ */
 @Command(
         name = "history",
         description = {
-            "What happened to a node, tunnel, service or Community, and why.",
-            "Times: 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday 14:00, 10m (ago)."
+            "Show the event history of a node, tunnel, service or Community, with causes.",
+            "Time formats: 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday" + " 14:00, 10m (ago)."
         },
         footer = {
             "  selvedge history edge1",
@@ -42,35 +44,35 @@ final class HistoryCommand implements Callable<Integer> {
     @Parameters(
             arity = "1..2",
             paramLabel = "NAME",
-            description = "A node, Community or namespace/service; of a tunnel, its two ends.")
+            description = "Name of a node or Community, or NAMESPACE/SERVICE. For a tunnel, give" + " the names of both nodes.")
     private List<String> names = List.of();
 
     @Option(
             names = "--kind",
             description =
-                    "node, tunnel, service, community or cluster, where a name is of several.")
+                    "Kind of object, if the name is ambiguous: node, tunnel," + " service, community or cluster.")
     private @Nullable String kind;
 
-    @Option(names = "--since", paramLabel = "TIME", description = "What happened from then on.")
+    @Option(names = "--since", paramLabel = "TIME", description = "Show only events at or after this time.")
     private @Nullable String since;
 
-    @Option(names = "--until", paramLabel = "TIME", description = "What happened before then.")
+    @Option(names = "--until", paramLabel = "TIME", description = "Show only events before this time.")
     private @Nullable String until;
 
     @Option(
             names = {"-n", "--limit"},
             paramLabel = "N",
-            description = "Show at most so many, the last ones (default: ${DEFAULT-VALUE}).")
+            description = "Show at most the N most recent events (default: ${DEFAULT-VALUE}).")
     private int limit = 1_000;
 
     @Option(
             names = {"-a", "--all"},
-            description = "Also what the authority notes to lose no report.")
+            description = "Also show the authority's internal bookkeeping events for report delivery.")
     private boolean all;
 
     @Option(
             names = {"-f", "--follow"},
-            description = "Go on with what happens from now on.")
+            description = "Keep running and print new events as they occur.")
     private boolean follow;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -101,7 +103,9 @@ final class HistoryCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    /** While nobody answers, it may be a failover that one wants to follow. */
+    /**
+     * Prints new events and returns the highest sequence number, or 0 if there are none. Ignores request failures, because the user may be watching a failover.
+     */
     private long more(Map<String, String> query) {
         try {
             return show(authority.get("/v1/history", query), false);
@@ -110,7 +114,9 @@ final class HistoryCommand implements Callable<Integer> {
         }
     }
 
-    /** Gives the highest number shown. */
+    /**
+     * Prints the events of a response and returns their highest sequence number, or 0 if there are none.
+     */
     private long show(Map<?, ?> answer, boolean first) throws IOException {
         var out = spec.commandLine().getOut();
         var shown = new JsonView(answer);
@@ -137,7 +143,7 @@ final class HistoryCommand implements Callable<Integer> {
     }
 
     private static String table(List<List<String>> rows) {
-        var table = new Table("WHEN", "BY", "EVENT", "WHAT", "CAUSE");
+        var table = new Table("TIME", "BY", "EVENT", "MESSAGE", "CAUSE");
         rows.forEach(table::row);
         return table.toString();
     }
@@ -157,7 +163,9 @@ final class HistoryCommand implements Callable<Integer> {
                 names.in(cause(entry.object("cause"))));
     }
 
-    /** Like {@code relay at once (Community beijing/community:line@1.3)}. */
+    /**
+     * Formats a cause as its rule, followed by the records that the rule used in parentheses.
+     */
     private static String cause(@Nullable JsonView cause) {
         if (cause == null) {
             return "";

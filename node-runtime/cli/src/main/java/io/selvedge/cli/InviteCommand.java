@@ -36,18 +36,20 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge invite}: has machines join under names of the manifests. */
+/**
+ * Implements {@code selvedge invite}, which lets new hosts join the fabric as nodes that the manifests declare.
+ */
 @Command(
         name = "invite",
         description = {
-            "Print an invitation for each node, and answer until all that were invited have joined, or",
-            "their time is over. Each lets one machine in, once. Without a name, go on answering."
+            "Create one-time invitations that let hosts join the fabric, and wait" + " for the hosts to join.",
+            "The command serves join requests until all invitations are used or" + " expired. Without NAME, it resumes serving the existing invitations."
         },
         footer = {
-            "On the cloud node that reads the manifests:",
+            "Run this on the cloud node that reads the manifests:",
             "  selvedge invite edge9",
             "  selvedge invite edge9 edge10 --valid 2d --address cloud.example.org",
-            "For all edges of a Kubernetes cluster, each by a token of its own:",
+            "To let the edges of a Kubernetes cluster join with their own service" + " account tokens:",
             "  selvedge invite --tokens"
         })
 final class InviteCommand implements Callable<Integer> {
@@ -55,34 +57,34 @@ final class InviteCommand implements Callable<Integer> {
 
     @Mixin private CloudNodeOptions node = new CloudNodeOptions();
 
-    @Parameters(arity = "0..*", paramLabel = "NAME", description = "Nodes of the manifests.")
+    @Parameters(arity = "0..*", paramLabel = "NAME", description = "Nodes to invite. They must be declared in the manifests.")
     private List<String> names = List.of();
 
     @Option(
             names = "--valid",
             paramLabel = "TIME",
             defaultValue = "1h",
-            description = "How long they may be used: 30m, 12h, 2d (default: ${DEFAULT-VALUE}).")
+            description = "How long the invitations are valid, such as 30m, 12h or 2d (default:" + " ${DEFAULT-VALUE}).")
     private String valid = "";
 
     @Option(
             names = "--address",
             paramLabel = "HOST",
             description =
-                    "Where new nodes reach this machine; else its public addresses of the manifests.")
+                    "Address at which new nodes reach this host (default: its" + " public addresses in the manifests).")
     private List<String> addresses = List.of();
 
     @Option(
             names = "--port",
             paramLabel = "PORT",
             description =
-                    "TCP, on which they are answered (default: authority.tokens.port of the settings, 7949).")
+                    "TCP port for join requests (default: the authority.tokens.port" + " setting, 7949).")
     private int port;
 
     @Option(
             names = "--tokens",
             description =
-                    "Print what edges need to join by Kubernetes' tokens; it is no secret. Names are of revoked ones that may again.")
+                    "Print the join command for edges that use Kubernetes tokens;" + " it contains no secret. With NAME, also allow these revoked" + " nodes to join again.")
     private boolean tokens;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -98,16 +100,16 @@ final class InviteCommand implements Callable<Integer> {
         } else if (port != usual && settings.all().getBoolean("authority.tokens.accepted")) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "the node itself answers, on port %d: leave --port out".formatted(usual));
+                    "the running node already serves join requests on port %d; omit --port".formatted(usual));
         }
         if (tokens) {
             return showEntrance(settings, enrolment);
         }
         if (names.isEmpty() && expected(enrolment).isEmpty()) {
-            out().println("nobody is invited: name a node of the manifests");
+            out().println("there are no pending invitations; to create one, run: selvedge invite NAME");
             return ExitCode.DONE.code();
         }
-        // Before anybody hears of it, so that nobody comes too soon.
+        // Listen before printing the invitations, so that no host connects too early.
         var listener = listen(settings, enrolment);
         try {
             if (!names.isEmpty()) {
@@ -127,12 +129,13 @@ final class InviteCommand implements Callable<Integer> {
                     all &= tell(name, enrolment) || (!names.isEmpty() && !names.contains(name));
                 }
                 if (listener == null && !names.isEmpty()) {
-                    still.retainAll(names); // Who answers stays for the others.
+                    still.retainAll(names); // Another process is listening, and it waits for the
+                                            // other invited nodes.
                 } else if (!Collections.disjoint(expected, names)
                         && Collections.disjoint(still, names)
                         && !still.isEmpty()) {
                     out().printf(
-                                    "still answering for %s; if you end this, 'selvedge invite' goes on%n",
+                                    "still waiting for %s to join; if you stop this" + " command, run 'selvedge invite' to resume%n",
                                     String.join(", ", still));
                     out().flush();
                 }
@@ -146,7 +149,9 @@ final class InviteCommand implements Callable<Integer> {
         }
     }
 
-    /** Who may still come, by whomever invited. */
+    /**
+     * Returns the names of all nodes with a pending invitation, including invitations that other processes created.
+     */
     private static SortedSet<String> expected(NodeEnrolment enrolment) throws IOException {
         var expected = new TreeSet<String>();
         for (var invited : enrolment.authority().invitations().all().values()) {
@@ -163,18 +168,18 @@ final class InviteCommand implements Callable<Integer> {
         if (accepted == null) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "this node accepts no tokens: set selvedge.node.authority.tokens.accepted = on, and restart it");
+                    "token enrollment is disabled on this node; set" + " selvedge.node.authority.tokens.accepted = on and restart the" + " node");
         }
         var inviting = inviting(settings, enrolment);
         for (var name : names) {
             inviting.readmit(name, Instant.now());
             out().printf(
-                            "tokens of %s count that are issued from now on; on its machine, remove the folder with the revoked keys%n",
+                            "%s can join again with a token issued from now on;" + " first remove the directory with the revoked keys from" + " its host%n",
                             name);
         }
         var entrance = inviting.entrance();
         out().printf(
-                        "on each edge, with a token of the service account %s for the audience %s:%n%n  selvedge join %s --token-file FILE%n",
+                        "run this on each edge, with a token of service account %s" + " for audience %s:%n%n  selvedge join %s --token-file" + " FILE%n",
                         accepted.serviceAccount(),
                         TokenSettings.audience(entrance.fabric()),
                         entrance.text());
@@ -195,7 +200,7 @@ final class InviteCommand implements Callable<Integer> {
         for (var name : names) {
             var invitation = inviting.invite(name, time, Instant.now());
             out().printf(
-                            "%s may join until %s; on its machine, as root:%n%n  selvedge join %s%n%n",
+                            "the invitation for %s is valid until %s; run this on" + " its host as root:%n%n  selvedge join %s%n%n",
                             name, JsonView.time(invitation.until()), invitation.token());
         }
         out().flush();
@@ -209,13 +214,15 @@ final class InviteCommand implements Callable<Integer> {
         if (hosts.isEmpty()) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "the manifests give %s no public address: say with --address where new nodes reach it"
+                    ("node %s has no public address in the manifests; use --address" + " to specify where new nodes can reach it")
                             .formatted(self));
         }
         return hosts.stream().map(host -> host + ":" + port).toList();
     }
 
-    /** Null while another process answers: then that one does it for all. */
+    /**
+     * Starts serving join requests. Returns null if another process is already listening, in which case that process serves all invitations.
+     */
     private @Nullable JoinListener listen(NodeSettings settings, NodeEnrolment enrolment)
             throws IOException {
         return JoinListener.open(
@@ -226,7 +233,9 @@ final class InviteCommand implements Callable<Integer> {
                 InstantSource.system());
     }
 
-    /** Says what became of an invitation; false when nobody joined by it. */
+    /**
+     * Prints the outcome of a node's invitation, and returns whether the node joined.
+     */
     private boolean tell(String name, NodeEnrolment enrolment) throws IOException {
         var invited = enrolment.authority().invitations().of(name).orElse(null);
         out().println(outcome(name, invited));
@@ -236,11 +245,11 @@ final class InviteCommand implements Callable<Integer> {
 
     private static String outcome(String name, @Nullable InvitationState invited) {
         if (invited == null || invited.usedBy() == null) {
-            return "nobody joined as %s: its invitation has ended".formatted(name);
+            return "%s did not join: its invitation expired or was revoked".formatted(name);
         }
         return invited.hasJoined()
-                ? "%s joined, with the key %.8s".formatted(name, invited.usedBy())
-                : "%s came with the key %.8s, and never said that it has its answer: if it has no folder, 'selvedge revoke %s' and invite it again"
+                ? "%s joined with key %.8s".formatted(name, invited.usedBy())
+                : ("%s sent a join request with key %.8s but never confirmed the" + " response. If its host has no enrollment directory, run 'selvedge" + " revoke %s' and invite it again")
                         .formatted(name, invited.usedBy(), name);
     }
 

@@ -12,14 +12,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Whose manifests a command is about. */
+/**
+ * Command-line options that select the cloud node or lab whose manifests a command operates on.
+ */
 final class ManifestsOptions {
     @Option(
             names = "--config",
             paramLabel = "FILE",
             description =
-                    "Settings of the cloud node that reads the manifests (default:"
-                            + " /etc/selvedge/node.conf).")
+                    "Configuration file of the cloud node that reads the manifests" + " (default: /etc/selvedge/node.conf).")
     private @Nullable Path config;
 
     @Mixin private LabSelector lab = Selvedge.extension().labSelector(null);
@@ -32,7 +33,9 @@ final class ManifestsOptions {
         return ManifestLocation.of(config());
     }
 
-    /** The settings of the cloud node that is meant. */
+    /**
+     * Returns the configuration file of the selected cloud node.
+     */
     Path config() {
         if (!usesLab()) {
             return config == null ? NodeSettings.INSTALLED : config;

@@ -18,17 +18,19 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge manual}: the help of all commands, for man(1) (O2). */
+/**
+ * Implements {@code selvedge man}, which generates man pages from the help of all commands.
+ */
 @Command(
         name = "manual",
-        description = "Write a man page for each command.",
-        footer = "  selvedge manual --to /usr/local/share/man/man1")
+        description = "Generate a man page for each command.",
+        footer = "  selvedge man --to /usr/local/share/man/man1")
 final class ManualCommand implements Callable<Integer> {
     @Option(
             names = "--to",
             required = true,
-            paramLabel = "FOLDER",
-            description = "Is made if need be.")
+            paramLabel = "DIR",
+            description = "Output directory. It is created if it does not exist.")
     private Path folder = Path.of("");
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -38,8 +40,8 @@ final class ManualCommand implements Callable<Integer> {
         int pages = write(Selvedge.commandLine());
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                "%d pages are in %s".formatted(pages, folder),
-                "begin with: man selvedge");
+                "wrote %d man pages to %s".formatted(pages, folder),
+                "start with: man selvedge");
         return ExitCode.DONE.code();
     }
 
@@ -111,7 +113,9 @@ final class ManualCommand implements Callable<Integer> {
         return ".TP\n\\fB" + line(label).strip() + "\\fR\n" + line(text);
     }
 
-    /** Nothing in it is a request to roff, and what is typed can be copied. */
+    /**
+     * Escapes a line of text, so that roff does not interpret it and commands can be copied from the rendered page.
+     */
     private static String line(String text) {
         return "\\&"
                 + text.replace("%%", "%")

@@ -30,11 +30,13 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge migrate}: from FabEdge to Selvedge, edge by edge (O7). */
+/**
+ * Implements {@code selvedge migrate}, which migrates a cluster from FabEdge to Selvedge one edge node at a time.
+ */
 @Command(
         name = "migrate",
         description =
-                "Take a cluster over from FabEdge, edge by edge and under running pods. See docs/migration.md.",
+                "Migrate a cluster from FabEdge one edge at a time, without" + " restarting pods. See docs/migration.md.",
         footer = {
             "  selvedge migrate inspect",
             "  selvedge migrate prepare",
@@ -49,19 +51,19 @@ final class MigrateCommand extends CommandGroup {
             names = "--kubeconfig",
             scope = ScopeType.INHERIT,
             paramLabel = "FILE",
-            description = "Of the cluster; else as kubectl finds it.")
+            description = "Path to the cluster's kubeconfig file (default: the file that kubectl uses).")
     private @Nullable Path kubeconfig;
 
     @Option(
             names = {"-n", "--namespace"},
             scope = ScopeType.INHERIT,
             paramLabel = "NAME",
-            description = "FabEdge's (default: fabedge).")
+            description = "Namespace in which FabEdge runs (default: fabedge).")
     private String namespace = "fabedge";
 
     @Command(
             description =
-                    "Tell what Selvedge would do where FabEdge runs, and where they differ. Changes nothing.",
+                    "Compare the FabEdge setup with what Selvedge would configure." + " Makes no changes.",
             footer = "  selvedge migrate inspect -o json")
     int inspect(@Mixin OutputOption output) throws IOException {
         try (var cluster = client()) {
@@ -76,8 +78,8 @@ final class MigrateCommand extends CommandGroup {
 
     @Command(
             description = {
-                "Label FabEdge's edges as its own, and have its operator serve no others, so that Selvedge can be",
-                "installed beside it. That operator restarts; no tunnel ends."
+                "Prepare the cluster so that Selvedge can be installed alongside FabEdge.",
+                "Labels the current FabEdge edges and restricts the FabEdge" + " operator to them. The operator restarts, but tunnels stay up."
             },
             footer = "  selvedge migrate prepare")
     int prepare() throws IOException {
@@ -85,29 +87,29 @@ final class MigrateCommand extends CommandGroup {
             var edges = new FabEdgeCluster(cluster, namespace).prepare();
             CommandSummary.print(
                     out(),
-                    "FabEdge keeps its %d edges, and Selvedge leaves them alone; new ones are Selvedge's"
+                    ("FabEdge continues to manage its %d existing edges; Selvedge" + " will manage new edges")
                             .formatted(edges.size()),
-                    "install the chart, with a connector of its own",
-                    "then, for each edge: selvedge migrate take NODE");
+                    "install the Selvedge Helm chart with a separate connector node",
+                    "then migrate each edge: selvedge migrate take NODE");
         }
         return ExitCode.DONE.code();
     }
 
     @Command(
             description = {
-                "Move an edge to Selvedge, with its pod CIDR and its pods, and wait until it carries. Its pods reach",
-                "no other node in between."
+                "Move an edge to Selvedge and wait until its tunnels are healthy.",
+                "The edge keeps its pod CIDR and its pods. During the move, its" + " pods cannot reach other nodes."
             },
             footer = {"  selvedge migrate take edge1", "  selvedge migrate take edge1 --back"})
     int take(
-            @Parameters(paramLabel = "NODE", description = "Which one.") String node,
-            @Option(names = "--back", description = "Give it back to FabEdge.") boolean back,
+            @Parameters(paramLabel = "NODE", description = "Name of the edge node to move.") String node,
+            @Option(names = "--back", description = "Move the edge back to FabEdge.") boolean back,
             @Option(
                             names = "--timeout",
                             defaultValue = "5m",
                             paramLabel = "TIME",
                             converter = DurationArgument.Patience.class,
-                            description = "How long to wait (default: ${DEFAULT-VALUE}).")
+                            description = "How long to wait for the move to complete (default:" + " ${DEFAULT-VALUE}).")
                     Duration patience)
             throws IOException, InterruptedException {
         try (var cluster = client()) {
@@ -122,15 +124,14 @@ final class MigrateCommand extends CommandGroup {
         if (back) {
             CommandSummary.print(
                     out(),
-                    "%s is FabEdge's again, whose agent makes its tunnels".formatted(node),
-                    "to Selvedge it is a node that is off; if it is not to come back: kubectl selvedge revoke "
-                            + node);
+                    ("%s was moved back to FabEdge; the FabEdge agent now manages" + " its tunnels").formatted(node),
+                    "Selvedge now treats the node as offline; if it will not return" + " to Selvedge, run: kubectl selvedge revoke " + node);
         } else {
             CommandSummary.print(
                     out(),
-                    "%s is Selvedge's, and carries".formatted(node),
-                    "take the other members of its Communities next: edges of the two have no tunnels to each other",
-                    "to undo it: selvedge migrate take %s --back".formatted(node));
+                    "%s was moved to Selvedge and is healthy".formatted(node),
+                    "move the other members of its Communities next; FabEdge edges" + " and Selvedge edges have no tunnels to each other",
+                    "to undo the move, run: selvedge migrate take %s --back".formatted(node));
         }
         return ExitCode.DONE.code();
     }
@@ -147,7 +148,7 @@ final class MigrateCommand extends CommandGroup {
             if (System.nanoTime() - deadline > 0) {
                 throw new CommandException(
                         ExitCode.FAILED,
-                        "%s still waits for %s; the same again goes on".formatted(node, awaited));
+                        ("timed out: %s is still waiting for %s; run the same" + " command again to resume").formatted(node, awaited));
             }
             if (!awaited.equals(said)) {
                 CommandSummary.print(spec.commandLine().getErr(), "waiting for " + awaited);
@@ -158,7 +159,7 @@ final class MigrateCommand extends CommandGroup {
     }
 
     private static String text(MigrationReport report) {
-        var table = new Table("EDGE", "SERVED BY", "PODS", "PEERS", "WITH SELVEDGE");
+        var table = new Table("EDGE", "MANAGED BY", "PODS", "PEERS", "WITH SELVEDGE");
         var lines = new StringBuilder();
         for (var edge : report.edges()) {
             table.row(
@@ -168,12 +169,12 @@ final class MigrateCommand extends CommandGroup {
                     String.join(",", edge.peers()),
                     edge.servedBy().equals("selvedge")
                             ? ""
-                            : edge.differences().isEmpty() ? "the same" : "differs");
+                            : edge.differences().isEmpty() ? "same" : "differs");
             edge.differences()
                     .forEach(each -> lines.append("! %s: %s%n".formatted(edge.name(), each)));
         }
         report.notes().forEach(each -> lines.append("- %s%n".formatted(each)));
-        return "%s%n%s%nvalues for the chart, beside cluster.connectorNode and cluster.connectorPublicAddresses:%n%s"
+        return ("%s%n%s%nHelm chart values (also set cluster.connectorNode and" + " cluster.connectorPublicAddresses):%n%s")
                 .formatted(
                         table,
                         lines,

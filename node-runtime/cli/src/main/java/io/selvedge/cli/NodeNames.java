@@ -12,11 +12,15 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The names of nodes, for texts that tell of them by subject or uid. */
+/**
+ * Replaces node subjects and UIDs in messages with readable node names.
+ */
 record NodeNames(Map<String, String> bySubject) {
     private static final Pattern WORD = Pattern.compile("[^\\s,;:()|@]+");
 
-    /** As they are now; a node that is wanted no more keeps its uid. */
+    /**
+     * Fetches the current node names from the authority. A node that has been deleted has no entry, so its UID is left unchanged in messages.
+     */
     static NodeNames from(AuthorityClient authority) throws IOException {
         var names = new HashMap<String, String>();
         for (var node : new JsonView(authority.get("/v1/status", Map.of())).objects("nodes")) {
@@ -28,10 +32,9 @@ record NodeNames(Map<String, String> bySubject) {
     }
 
     /**
-     * Also the one that somebody asked about and that is no node any more.
-     *
-     * @param asked names of the ends of what was asked about
-     * @param entity the same by subjects, in some order
+     * Returns a copy that also maps a deleted node that the user named, if exactly one name and one subject are unknown.
+     * @param asked the node names in the query, two for a tunnel
+     * @param entity the subjects of the same nodes, separated by {@code |}, in any order
      */
     NodeNames with(Collection<String> asked, String entity) {
         var names = new ArrayList<>(asked);

@@ -24,16 +24,20 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge nodes}: who is a node, or may become one. */
+/**
+ * Implements {@code selvedge nodes}, which lists nodes with their enrollment state.
+ */
 @Command(
         name = "nodes",
         description = {
-            "List the nodes that are wanted, invited, enrolled (their grant is yet to come), granted or",
-            "revoked, with their keys."
+            "List nodes with their enrollment state and keys.",
+            "States: declared (only in the manifests), invited, enrolled (keys" + " registered, grant pending), granted and revoked."
         },
-        footer = {"On the cloud node that reads the manifests:", "  selvedge nodes"})
+        footer = {"Run this on the cloud node that reads the manifests:", "  selvedge nodes"})
 final class NodesCommand implements Callable<Integer> {
-    /** RFC 5280, 4.1.2.5: a certificate until then has no end. */
+    /**
+     * The expiry year that marks a certificate as never expiring (RFC 5280, section 4.1.2.5).
+     */
     private static final int NO_END = 9999;
 
     private static final int SHORT = 8;
@@ -72,7 +76,7 @@ final class NodesCommand implements Callable<Integer> {
                     node.site(),
                     Objects.toString(node.fabricAddress(), ""),
                     node.certificateUntil() == null && node.recordKey() != null
-                            ? "no copy here"
+                            ? "not stored here"
                             : end(node.certificateUntil()),
                     brief(Objects.toString(node.recordKey(), "")),
                     brief(Objects.toString(node.ikeFingerprint(), "")));
@@ -85,7 +89,7 @@ final class NodesCommand implements Callable<Integer> {
             return "";
         }
         return until.atOffset(ZoneOffset.UTC).getYear() >= NO_END
-                ? "no end"
+                ? "no expiry"
                 : "until " + JsonView.time(until);
     }
 

@@ -10,28 +10,32 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Whether the private keys go with a backup, and under which passphrase. */
+/**
+ * Command-line options that include the private keys in a backup or restore, and supply the passphrase that encrypts them.
+ */
 final class PassphraseOptions {
     @Option(
             names = "--with-key",
             description =
-                    "The authority's private key and the CA of nodes' certificates, too, under a passphrase.")
+                    "Include the authority's private key and the CA for node" + " certificates, encrypted with a passphrase.")
     private boolean withKey;
 
     @Option(
             names = "--passphrase-file",
             paramLabel = "FILE",
-            description = "Holds the passphrase; else it is asked for.")
+            description = "Read the passphrase from this file instead of prompting for it.")
     private @Nullable Path file;
 
-    /** Null without the keys. */
+    /**
+     * Returns the passphrase from the file or the terminal, or null if {@code --with-key} was not given.
+     */
     char @Nullable [] passphrase() throws IOException {
         if (!withKey) {
             return null;
         }
         var given = file == null ? asked() : SecretFile.text(file).toCharArray();
         if (given.length == 0) {
-            throw new IOException("the passphrase is empty: give one that nobody guesses");
+            throw new IOException("the passphrase is empty; enter a strong passphrase");
         }
         return given;
     }
@@ -42,6 +46,6 @@ final class PassphraseOptions {
                 .map(console -> console.readPassword("Passphrase: "))
                 .orElseThrow(() ->
                         new IOException(
-                                "nobody can be asked for a passphrase: add --passphrase-file"));
+                                "cannot prompt for a passphrase without a terminal;" + " use --passphrase-file"));
     }
 }

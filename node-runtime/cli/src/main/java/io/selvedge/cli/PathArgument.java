@@ -9,24 +9,26 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Manifests that are named with {@code -f}, as to {@code apply}, or without it. */
+/**
+ * A manifest path on the command line, given either as a positional argument or with {@code -f}.
+ */
 final class PathArgument {
     @Parameters(
             arity = "0..1",
             paramLabel = "PATH",
-            description = "What would be applied: a file, a folder of such, or -.")
+            description = "Manifest file, directory of manifests, or - for standard input.")
     private @Nullable Path path;
 
     @Option(
             names = {"-f", "--file"},
             paramLabel = "PATH",
-            description = "The same, as apply has it.")
+            description = "Alternative way to give PATH, as with 'selvedge apply -f'.")
     private @Nullable Path file;
 
     @Nullable Path get() {
         if (path != null && file != null) {
             throw new CommandException(
-                    ExitCode.USAGE, "name one file or folder, with -f or without");
+                    ExitCode.USAGE, "specify the path only once, either as an argument or with -f");
         }
         return path == null ? file : path;
     }

@@ -26,12 +26,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge plan --what-if}. */
+/**
+ * Implements {@code selvedge plan --what-if}, which previews the effect of a manifest change on each node.
+ */
 @Command(
         name = "plan",
         description = {
-            "The tunnels, routes and rules that a change of manifests would make and break on each",
-            "node, and why; before it is applied."
+            "Preview the tunnels, routes and rules that a manifest change would add" + " or remove on each node.",
+            "Shows the reason for each change. Nothing is applied."
         },
         footer = {
             "  selvedge plan --what-if communities.yaml",
@@ -44,14 +46,14 @@ final class PlanCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "NODE",
-            description = "One node; without it, all that have something to do.")
+            description = "Show only this node (default: all affected nodes).")
     private @Nullable String node;
 
     @Option(
             names = "--what-if",
             required = true,
             paramLabel = "PATH",
-            description = "What would be applied: a file, or a folder of such.")
+            description = "Manifest file, or directory of manifests, to preview.")
     private Path path = Path.of("");
 
     @Mixin private OutputOption output = new OutputOption();
@@ -65,7 +67,7 @@ final class PlanCommand implements Callable<Integer> {
             if (!draft.knows(node)) {
                 throw new CommandException(
                         ExitCode.NOT_FOUND,
-                        "no node is called '%s'; see: selvedge get node".formatted(node));
+                        "node '%s' not found; to list the nodes, run: selvedge get node".formatted(node));
             }
             machines = new TreeMap<>(machines);
             machines.keySet().retainAll(List.of(node));
@@ -82,7 +84,7 @@ final class PlanCommand implements Callable<Integer> {
             Forecast forecast, SortedMap<String, List<ResourceChange>> machines) {
         var text = new StringBuilder();
         machines.forEach((name, changes) -> {
-            var table = new Table("", "PART", "WHAT", "WHY");
+            var table = new Table("", "COMPONENT", "RESOURCE", "REASON");
             for (var change : changes) {
                 var records = change.records();
                 table.row(
@@ -93,11 +95,11 @@ final class PlanCommand implements Callable<Integer> {
                                 ? change.why()
                                 : "%s (%s)".formatted(change.why(), String.join(", ", records)));
             }
-            var enrolled = forecast.unenrolled().contains(name) ? ", once enrolled" : "";
+            var enrolled = forecast.unenrolled().contains(name) ? ", after enrollment" : "";
             text.append("%s%s\n%s\n".formatted(name, enrolled, table));
         });
         forecast.problems().forEach(each -> text.append("! %s\n".formatted(each)));
-        return text.append(machines.isEmpty() ? "no machine changes" : forecast.sums())
+        return text.append(machines.isEmpty() ? "no changes on any host" : forecast.sums())
                 .append('\n')
                 .toString();
     }

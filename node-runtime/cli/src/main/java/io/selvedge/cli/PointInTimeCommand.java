@@ -21,15 +21,19 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** A command that shows how things stood at a moment. */
+/**
+ * Base class for commands that show the state of the fabric, either now or at a past time given with {@code --at}.
+ */
 abstract class PointInTimeCommand implements Callable<Integer> {
-    /** For an authority that has just started. */
+    /**
+     * The longest time to wait for an authority that has just started.
+     */
     private static final int PATIENCE_SECONDS = 5;
 
     private final String path;
     private final String things;
 
-    @SuppressWarnings("NullAway.Init") // making one would start picocli
+    @SuppressWarnings("NullAway.Init") // creating a default instance would initialize picocli
     @Spec
     private CommandSpec spec;
 
@@ -39,26 +43,30 @@ abstract class PointInTimeCommand implements Callable<Integer> {
             names = "--at",
             paramLabel = "TIME",
             description =
-                    "2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday 14:00, 10m (ago); now"
-                            + " without it.")
+                    "Show the state at this time instead of now. Formats:" + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00, yesterday" + " 14:00, 10m (ago).")
     private @Nullable String at;
 
     @Mixin private OutputOption output = new OutputOption();
 
     /**
-     * @param things the field of an answer that every fabric has something in
+     * Creates a command that queries the given API path.
+     * @param things the response field that is non-empty for every fabric; while it is empty, the authority is still starting
      */
     PointInTimeCommand(String path, String things) {
         this.path = path;
         this.things = things;
     }
 
-    /** Whom to ask how nodes fare; nobody for a moment of the past, or for a document. */
+    /**
+     * Returns the API for querying live node health, or empty if the output is JSON or describes a past time.
+     */
     final Optional<FabricApi> present() {
         return at == null && !output.isJson() ? Optional.of(authority) : Optional.empty();
     }
 
-    /** What people are shown, in lines that end. */
+    /**
+     * Formats the response as human-readable text in which every line ends with a newline.
+     */
     abstract String text(JsonView answer);
 
     String page(JsonView answer) {
@@ -69,7 +77,9 @@ abstract class PointInTimeCommand implements Callable<Integer> {
         return at == null && answer.objects(things).isEmpty() && answer.texts("problems").isEmpty();
     }
 
-    /** Waits a little for an authority that has just started. */
+    /**
+     * Queries the authority, retrying for a few seconds if it has just started and has no data yet.
+     */
     private JsonView answer() throws IOException {
         Map<String, String> query =
                 at == null ? Map.of() : Map.of("at", TimeParser.fromNow().parse(at).toString());
@@ -81,7 +91,7 @@ abstract class PointInTimeCommand implements Callable<Integer> {
         if (isEarly(answer)) {
             throw new CommandException(
                     ExitCode.UNREACHABLE,
-                    "the authority has yet to read its journal: ask again soon, or the nodes themselves (selvedge doctor)");
+                    "the authority has not loaded its journal yet; try again" + " shortly, or query the nodes directly with 'selvedge doctor'");
         }
         return answer;
     }
@@ -91,7 +101,9 @@ abstract class PointInTimeCommand implements Callable<Integer> {
         return print(spec.commandLine().getOut()).code();
     }
 
-    /** What it would do, had picocli read that question. */
+    /**
+     * Prepares this command to run with arguments that were parsed on the fast path, without picocli.
+     */
     FastPathArgs.Answer answer(FastPathArgs question) {
         authority = new AuthorityClient(question);
         output = OutputOption.of(question.json());

@@ -22,13 +22,15 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge authority rebuild}: a lost journal, from the records that nodes hold. */
+/**
+ * Implements {@code selvedge authority rebuild}, which rebuilds a lost journal from the signed records that nodes store.
+ */
 @Command(
         name = "rebuild",
-        description = "Fill an empty journal from the signed records that nodes hold.",
+        description = "Rebuild a lost journal from the signed records stored on nodes. The target" + " journal must be empty.",
         footer = {
             "  selvedge authority rebuild --config /etc/selvedge/node.conf --from /var/lib/selvedge/node",
-            "The authority's key is lost as well:",
+            "If the authority's key is also lost:",
             "  selvedge authority rebuild --config /etc/selvedge/node.conf --from /var/lib/selvedge/node \\",
             "    --new-key --root-key /media/usb/root/root.key"
         })
@@ -39,29 +41,29 @@ final class RebuildCommand implements Callable<Integer> {
             names = "--from",
             required = true,
             paramLabel = "DATA_DIR",
-            description = "The data-dir of a node, best of a connector; may be given again.")
+            description = "The data-dir of a node to read records from, preferably a connector." + " Can be repeated.")
     private List<Path> from = List.of();
 
     @Option(
             names = "--whole",
-            description = "There is no more than these hold, though one edge might keep as much.")
+            description = "Confirm that the --from directories contain all records, even if they" + " look like those of a single edge.")
     private boolean whole;
 
     @Option(
             names = "--authority",
             paramLabel = "HEX",
-            description = "The lost authority's public key, if the root lists several.")
+            description = "Public key of the lost authority. Required if the root key has" + " authorized several authorities.")
     private @Nullable String authority;
 
     @Option(
             names = "--new-key",
-            description = "The private key is lost as well: make another; needs --root-key.")
+            description = "Generate a new authority key because the private key is also lost." + " Requires --root-key.")
     private boolean newKey;
 
     @Option(
             names = "--root-key",
             paramLabel = "FILE",
-            description = "The offline root's private key, which names the new one.")
+            description = "File with the offline root's private key, used to authorize the new" + " authority key.")
     private @Nullable Path rootKey;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -80,15 +82,14 @@ final class RebuildCommand implements Callable<Integer> {
         if (rebuilt.narrow() != null && !whole && !from.contains(place.dataDir())) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    ("edge %s alone would keep all of these records, so there may be nodes that they do not"
-                                    + " tell of: name a connector's data-dir too, or add --whole")
+                    ("the records may be incomplete: all of them are within the" + " scope of edge %s, so other nodes may be missing. Add --from" + " with the data-dir of a connector, or confirm with --whole")
                             .formatted(rebuilt.narrow()));
         }
         long events = lost.fill(rebuilt);
         var held = successor == null ? lost : lost.install(successor);
         CommandSummary.print(
                 out(),
-                "%,d events in %s: %d nodes, %d Communities and services, epoch %d"
+                ("wrote %,d events to journal %s: %d nodes, %d Communities and" + " services, epoch %d")
                         .formatted(
                                 events,
                                 place.journal(),
@@ -99,7 +100,7 @@ final class RebuildCommand implements Callable<Integer> {
         if (successor == null) {
             CommandSummary.next(
                     out(),
-                    "start the cloud nodes, then see that all is as it was: selvedge status");
+                    "start the cloud nodes, then verify the rebuilt state: selvedge status");
         } else {
             tellCost(place, successor.key());
         }
@@ -110,18 +111,18 @@ final class RebuildCommand implements Callable<Integer> {
         boolean there = Files.exists(place.key());
         if (newKey && rootKey == null) {
             throw new CommandException(
-                    ExitCode.USAGE, "a new key is named by the root: add --root-key FILE");
+                    ExitCode.USAGE, "--new-key requires --root-key FILE, because the root key must" + " authorize the new key");
         }
         if (newKey && there) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "%s is there: drop --new-key, or move that key away if it is not the authority's"
+                    ("%s already exists; omit --new-key, or move the file away if it" + " is not the authority's key")
                             .formatted(place.key()));
         }
         if (!newKey && !there) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "%s is missing: put the authority's key there, or, if it is lost for good, add --new-key and --root-key FILE"
+                    ("%s is missing; restore the authority's key to that path or, if" + " the key is permanently lost, add --new-key and --root-key" + " FILE")
                             .formatted(place.key()));
         }
     }
@@ -129,13 +130,13 @@ final class RebuildCommand implements Callable<Integer> {
     private void tellCost(AuthorityLocation place, RecordKey key) {
         CommandSummary.print(
                 out(),
-                "new authority %s, its private key is %s%n%s holds the root's word for it"
+                ("created authority %s with private key %s%nwrote the trust bundle" + " that authorizes it to %s")
                         .formatted(key, place.key(), place.enrolment()),
-                "copy the key to the other cloud nodes, if there are any, before they start",
-                "every record is signed anew and sent to every node in its scope",
-                "what changes for a node that has a grant may count only once the lost key is retired",
-                "whoever finds the lost key is believed until then",
-                "once `selvedge status` of the nodes is quiet: selvedge authority retire");
+                "copy the private key to any other cloud nodes before you start them",
+                "every record will be signed again and sent to all nodes in its scope",
+                "changes to nodes that already have a grant may not take effect" + " until the lost key is retired",
+                "until the lost key is retired, nodes still trust any record that" + " is signed with it",
+                "when `selvedge status` shows that the nodes have settled, run:" + " selvedge authority retire");
     }
 
     private PrintWriter out() {

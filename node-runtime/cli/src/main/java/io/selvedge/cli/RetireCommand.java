@@ -21,12 +21,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code selvedge authority retire}: the root revokes the key of an authority that was replaced.
+ * Implements {@code selvedge authority retire}, which uses the root key to revoke the key of a replaced authority.
  */
 @Command(
         name = "retire",
         description =
-                "Have the root revoke an authority's key; it counts from this node's next start.",
+                "Revoke a replaced authority key, using the root key. Takes effect" + " when this node restarts.",
         footer = {
             "  selvedge authority retire --config /etc/selvedge/node.conf \\",
             "    --root-key /media/usb/root/root.key"
@@ -39,19 +39,19 @@ final class RetireCommand implements Callable<Integer> {
     @Option(
             names = "--authority",
             paramLabel = "HEX",
-            description = "Its public key; else the one that the key here has replaced.")
+            description = "Public key of the authority to retire (default: the key that this" + " node's authority key replaced).")
     private @Nullable String authority;
 
     @Option(
             names = "--root-key",
             required = true,
             paramLabel = "FILE",
-            description = "The offline root's private key.")
+            description = "File with the offline root's private key.")
     private Path rootKey = Path.of("");
 
     @Option(
             names = "--even-so",
-            description = "Also when that leaves nodes whom nobody else has granted anything.")
+            description = "Retire the key even if some nodes have no grant from another authority.")
     private boolean evenSo;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -66,8 +66,8 @@ final class RetireCommand implements Callable<Integer> {
         lost.enrol(retirement);
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                "%s says that %s is revoked".formatted(place.enrolment(), key),
-                "start this node again: the others hear of it from there");
+                "updated %s with the revocation of authority %s".formatted(place.enrolment(), key),
+                "restart this node to distribute the revocation to the other nodes");
         return 0;
     }
 
@@ -76,20 +76,17 @@ final class RetireCommand implements Callable<Integer> {
         if (lost.contains(place.node())) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    ("only this authority has granted %s anything, so the node would never start again, and"
-                                    + " nobody could rule the fabric: replace the key first (selvedge authority"
-                                    + " rebuild --new-key), start the node, and retire the old key when the new one"
-                                    + " has published")
+                    ("cannot retire this authority: it issued the only grant of %s," + " so that node could not start again and the fabric could no" + " longer be managed. First replace the key with 'selvedge" + " authority rebuild --new-key' and start the node. Retire the" + " old key after the new authority has published its records")
                             .formatted(place.node()));
         }
         if ((retirement.isLast() || !lost.isEmpty()) && !evenSo) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "%s: wait until the new authority has published, or add --even-so"
+                    ("cannot retire this authority: %s. Wait until the new authority" + " has published its records, or add --force")
                             .formatted(
                                     lost.isEmpty()
-                                            ? "nobody could grant or revoke any more"
-                                            : "nobody else has granted anything to %d nodes, which would lose their tunnels (%s)"
+                                            ? "no authority would be left to admit or revoke nodes"
+                                            : ("%d nodes have no grant from another authority and" + " would lose their tunnels (%s)")
                                                     .formatted(
                                                             lost.size(),
                                                             String.join(

@@ -20,15 +20,17 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge revoke}: ends what a machine may do by its keys. */
+/**
+ * Implements {@code selvedge revoke}, which permanently revokes the keys of a node.
+ */
 @Command(
         name = "revoke",
         description = {
-            "End the keys of a node, for good and everywhere: whoever hears of it drops its tunnels and",
-            "believes nothing that it says. Its name and addresses stay for the machine that joins next."
+            "Permanently revoke the keys of a node across the whole fabric.",
+            "Other nodes close their tunnels to it and reject its records as soon" + " as they receive the revocation. Its name and addresses stay reserved" + " for a replacement host."
         },
         footer = {
-            "On the cloud node that reads the manifests, by name or by the beginning of a key:",
+            "Run this on the cloud node that reads the manifests, with a node name" + " or a key prefix:",
             "  selvedge revoke edge9",
             "  selvedge revoke 3f0a91c2"
         })
@@ -38,7 +40,7 @@ final class RevokeCommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "NODE|KEY",
             description =
-                    "Its name, or at least eight digits of a key, as 'selvedge nodes' has it.")
+                    "Node name, or at least the first eight hex digits of a key as" + " shown by 'selvedge nodes'.")
     private String whom = "";
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -52,20 +54,20 @@ final class RevokeCommand implements Callable<Integer> {
         if (name.equals(node.settings().name())) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "%s is this machine, and it rules the fabric: first restore a backup of the authority on the machine that takes its place, as docs/authority-backup.md says; then revoke it there"
+                    ("cannot revoke %s: it is this host, which runs the authority." + " First restore a backup of the authority on a replacement host" + " (see docs/authority-backup.md), then run this command there")
                             .formatted(name));
         }
         var key = enrolment.revoke(name);
         if (key == null) {
             CommandSummary.print(
                     spec.commandLine().getOut(),
-                    "%s has no keys that count; no invitation of it is left".formatted(name),
-                    "to let a machine join under this name: selvedge invite " + name);
+                    "%s has no valid keys to revoke; any pending invitation was canceled".formatted(name),
+                    "to let a host join under this name, run: selvedge invite " + name);
             return ExitCode.DONE.code();
         }
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                "the key %.8s of %s is revoked, and the fabric is being told: each node that hears of it drops %s"
+                ("revoked key %.8s of %s; each node disconnects from %s when it" + " receives the revocation")
                         .formatted(key, name, name),
                 next(listed).toArray(String[]::new));
         return ExitCode.DONE.code();
@@ -80,7 +82,7 @@ final class RevokeCommand implements Callable<Integer> {
                 .orElseThrow(() ->
                         new CommandException(
                                 ExitCode.NOT_FOUND,
-                                "no node is named '%s', and none has such a key: see 'selvedge nodes'"
+                                ("no node has the name or key prefix '%s'; run" + " 'selvedge nodes' to list the nodes")
                                         .formatted(whom)));
     }
 
@@ -88,19 +90,18 @@ final class RevokeCommand implements Callable<Integer> {
         var next = new ArrayList<String>();
         if (node.roles().contains(Role.CLOUD)) {
             next.add(
-                    "it had the authority's key too: if others may have that, replace the authority, see docs/authority-backup.md");
+                    "the revoked node also had the authority's key; if that key may" + " be compromised, replace the authority (see" + " docs/authority-backup.md)");
         }
         if (node.roles().contains(Role.CONNECTOR)) {
             next.add(
-                    "it was a connector: an edge that has no other one is out of the cloud's reach, and hears of this from its neighbours alone");
+                    "the revoked node was a connector; edges without another" + " connector cannot reach the cloud and receive the revocation" + " only from neighboring nodes");
         }
-        next.add("who has yet to hear of it: selvedge convergence");
+        next.add("to see which nodes have not received the revocation yet, run: selvedge convergence");
         next.add(
-                "the same machine, or another, may join as %s with new keys: selvedge invite %s"
+                ("to let this host or another join as %s with new keys, run:" + " selvedge invite %s")
                         .formatted(node.name(), node.name()));
         next.add(
-                "to be rid of it altogether, take it out of its Communities, then: selvedge delete node/"
-                        + node.name());
+                "to remove the node completely, remove it from its Communities," + " then run: selvedge delete node/" + node.name());
         return next;
     }
 }

@@ -23,7 +23,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** A command that changes manifests, and waits until nodes carry that. */
+/**
+ * Base class for commands that change the manifests and wait until the affected nodes have applied the change.
+ */
 abstract sealed class RolloutCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private ManifestsOptions manifests = new ManifestsOptions();
@@ -33,7 +35,7 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
             paramLabel = "TIME",
             defaultValue = "60s",
             converter = DurationArgument.Patience.class,
-            description = "How long to wait for the nodes; 0 for none (default: ${DEFAULT-VALUE}).")
+            description = "How long to wait for nodes to apply the change; 0 means do not wait" + " (default: ${DEFAULT-VALUE}).")
     private Duration timeout = Duration.ZERO;
 
     abstract ProposedChange draft(ManifestLocation place) throws IOException;
@@ -48,18 +50,20 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
         var next = new ArrayList<>(draft.edits());
         next.addAll(draft.notes());
         next.addAll(outcome.problems());
-        next.add("who carries it, and how soon: selvedge convergence " + outcome.change());
-        next.add("what is wanted now: selvedge get");
+        next.add("to see which nodes applied the change and how quickly, run: selvedge convergence " + outcome.change());
+        next.add("to list the current objects, run: selvedge get");
         CommandSummary.print(line.getOut(), outcome.says(), next.toArray(String[]::new));
         return ExitCode.DONE.code();
     }
 
-    /** {@code selvedge apply}. */
+    /**
+     * Implements {@code selvedge apply}, which adds or replaces manifests.
+     */
     @Command(
             name = "apply",
             description = {
-                "Put manifests where the authority reads them, and wait until all nodes concerned carry",
-                "what follows. What is refused is not left behind; ends with 1 when nodes lag behind."
+                "Apply manifests and wait until all affected nodes have applied the change.",
+                "A rejected change is rolled back. Exits with 1 if some nodes have" + " not applied the change before the timeout."
             },
             footer = {
                 "  selvedge apply -f communities.yaml",
@@ -72,8 +76,7 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
                 required = true,
                 paramLabel = "PATH",
                 description =
-                        "A file, in place of that of its name, a folder of such, or - (standard input); what another file declares"
-                                + " already is replaced there.")
+                        "Manifest file, directory of manifests, or - for standard" + " input. A file replaces the existing file with the same" + " name. Objects that another file already declares are" + " updated in that file.")
         private Path path = Path.of("");
 
         @Override
@@ -82,11 +85,13 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
         }
     }
 
-    /** {@code selvedge delete}. */
+    /**
+     * Implements {@code selvedge delete}, which removes manifest files or single objects.
+     */
     @Command(
             name = "delete",
             description =
-                    "Take manifests from the authority, and wait until all nodes concerned follow.",
+                    "Delete manifests or objects, and wait until all affected nodes" + " have applied the change.",
             footer = {
                 "  selvedge delete communities.yaml",
                 "  selvedge delete -f line-3.yaml",
@@ -96,14 +101,14 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "NAME",
-                description = "A file of the authority's, or one object as KIND/NAME.")
+                description = "Name of a manifest file that the authority reads, or one object as" + " KIND/NAME.")
         private @Nullable String name;
 
         @Option(
                 names = {"-f", "--file"},
                 paramLabel = "PATH",
                 description =
-                        "The objects of a file, a folder or - (standard input), wherever they stand.")
+                        "Delete the objects listed in this file, directory or -" + " (standard input), whichever manifest declares them.")
         private @Nullable Path path;
 
         @Override
@@ -111,7 +116,7 @@ abstract sealed class RolloutCommand implements Callable<Integer> {
             if ((name == null) == (path == null)) {
                 throw new CommandException(
                         ExitCode.USAGE,
-                        "name what is to go: KIND/NAME, a file of the authority's, or -f PATH");
+                        "specify exactly one thing to delete: KIND/NAME, the name" + " of a manifest file, or -f PATH");
             }
             return path == null
                     ? ProposedChange.of(place, null, name)

@@ -16,14 +16,16 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge authority rollover}: a new CA for the certificates of nodes. */
+/**
+ * Implements {@code selvedge authority rollover}, which replaces the CA that signs node certificates.
+ */
 @Command(
         name = "rollover",
         description = {
-            "Replace the CA of the nodes' certificates while all runs, and tell for whom that waits. The",
-            "authority goes on with it when this is ended; the same again shows how far it is."
+            "Replace the CA for node certificates without downtime, and show which" + " nodes are pending.",
+            "If you stop this command, the authority continues the rollover. Run" + " the command again to see the progress."
         },
-        footer = {"On the cloud node that reads the manifests:", "  selvedge authority rollover"})
+        footer = {"Run this on the cloud node that reads the manifests:", "  selvedge authority rollover"})
 final class RolloverCommand implements Callable<Integer> {
     private static final Duration LOOK = Duration.ofSeconds(1);
     private static final int NAMED = 10;
@@ -55,7 +57,7 @@ final class RolloverCommand implements Callable<Integer> {
                             .sorted()
                             .toList();
             var line =
-                    "%s; waiting for %d of %d: %s"
+                    "%s; waiting for %d of %d nodes: %s"
                             .formatted(
                                     words(step),
                                     behind.size(),
@@ -72,17 +74,17 @@ final class RolloverCommand implements Callable<Integer> {
         }
         CommandSummary.print(
                 out,
-                "all nodes have certificates of the new CA, and believe no other",
-                "backups of before have the former CA: selvedge authority export --with-key FILE",
-                "so have invitations, and what 'selvedge invite --tokens' printed: make them anew");
+                "CA rollover complete: all nodes have certificates from the new CA" + " and trust only that CA",
+                "existing backups contain the old CA; create a new backup: selvedge" + " authority export --with-key FILE",
+                "existing invitations and the output of 'selvedge invite --tokens'" + " refer to the old CA; create them again");
         return ExitCode.DONE.code();
     }
 
     private static String words(CaRollover.Step step) {
         return switch (step) {
-            case ADD -> "1/3 nodes believe the new CA, too";
-            case REISSUE -> "2/3 nodes get certificates of it";
-            case DROP, NONE -> "3/3 nodes forget the former";
+            case ADD -> "step 1/3: adding the new CA to the CAs that nodes trust";
+            case REISSUE -> "step 2/3: issuing node certificates from the new CA";
+            case DROP, NONE -> "step 3/3: removing the old CA from the nodes";
         };
     }
 }

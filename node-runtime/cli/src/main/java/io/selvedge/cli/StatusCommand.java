@@ -24,22 +24,26 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code selvedge status}: the fabric, as it is or was. */
+/**
+ * Implements {@code selvedge status}, which shows the current or past state of the fabric.
+ */
 @Command(
         name = "status",
-        description = "The nodes, tunnels, Communities and services of the fabric, now or then.",
+        description = "Show the nodes, tunnels, Communities and services of the fabric, now or at" + " a past time.",
         footer = {"  selvedge status", "  selvedge status --at 'yesterday 14:00' -o json"})
 final class StatusCommand extends PointInTimeCommand {
     private static final int SERVICES_MAX = 30;
 
     private static final int PATIENCE_SECONDS = 5;
 
-    /** Less than that: one node that is silent for longer must not cost the answers of all. */
+    /**
+     * The server-side deadline for health checks, in milliseconds. It is shorter than the client timeout, so that one unresponsive node does not discard the responses of all others.
+     */
     private static final Map<String, String> WITHIN = Map.of("within", "4500");
 
     private static final JsonView NOTHING = new JsonView(Map.of());
     private static final String UNWELL =
-            "! not every node says that all its tunnels carry; see why: selvedge doctor\n";
+            "! not all nodes report healthy tunnels; for details, run: selvedge doctor\n";
 
     @Mixin private WaitOption patience = new WaitOption();
 
@@ -55,7 +59,9 @@ final class StatusCommand extends PointInTimeCommand {
         return super.answer(question);
     }
 
-    /** Nodes are asked while the authority looks up what it knows. */
+    /**
+     * Prints the status. The health checks of the nodes run concurrently with the query to the authority.
+     */
     @Override
     ExitCode print(PrintWriter out) throws IOException {
         asked = checks(true);
@@ -106,13 +112,13 @@ final class StatusCommand extends PointInTimeCommand {
                                                 "health",
                                                 "unknown",
                                                 "problem",
-                                                name + " has not answered"))));
+                                                name + " did not respond"))));
         return health;
     }
 
     private static String latecomers(List<String> names, Map<String, JsonView> health) {
         if (health.isEmpty()) {
-            return "! nothing has come; ask again, with more patience: selvedge doctor\n";
+            return "! no health results arrived in time; to check again with a longer" + " timeout, run: selvedge doctor\n";
         }
         var late = names.stream().filter(health::containsKey).map(health::get).toList();
         var table = new Table("NODE", "HEALTH", "DROPPED", "PROBLEM");
@@ -160,7 +166,7 @@ final class StatusCommand extends PointInTimeCommand {
         var problems = new StringBuilder();
         status.texts("problems").forEach(each -> problems.append("! %s\n".formatted(each)));
 
-        // While nodes still answer.
+        // Format these tables while the health checks are still running.
         var others = Stream.of(tunnels, communities, services).map(Table::filled).toList();
         var health = answered(asked.join());
         var tables =
@@ -170,7 +176,7 @@ final class StatusCommand extends PointInTimeCommand {
         return problems
                 + tables
                 + (all.size() > SERVICES_MAX
-                        ? "and %d more, which -o json has\n".formatted(all.size() - SERVICES_MAX)
+                        ? "%d more services are not shown; use -o json to list all\n".formatted(all.size() - SERVICES_MAX)
                         : "")
                 + warning(health.values());
     }

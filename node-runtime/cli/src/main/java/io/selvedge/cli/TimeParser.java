@@ -18,9 +18,8 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * Moments as people write them: ISO 8601, with an offset or in the own time zone; {@code 14:00},
- * {@code yesterday 14:00}, {@code 2026-11-22 14:00}; {@code now}; and how long ago, {@code 10m},
- * {@code 2h30m}.
+ * Parses the points in time that users type on the command line.
+ * <p>Accepts ISO 8601 with an offset or in the local time zone, short forms such as {@code 14:00}, {@code yesterday 14:00} and {@code 2026-11-22 14:00}, the word {@code now}, and durations before now such as {@code 10m} or {@code 2h30m}.
  */
 final class TimeParser {
     private static final Pattern AGO = Pattern.compile("((\\d+)([smhdw]))+( ago)?");
@@ -34,7 +33,10 @@ final class TimeParser {
         return new TimeParser(ZonedDateTime.now(ZoneId.systemDefault()));
     }
 
-    /** An {@link IllegalArgumentException} says which forms there are. */
+    /**
+     * Parses a point in time.
+     * @throws IllegalArgumentException if the text is invalid; the message lists the accepted formats
+     */
     Instant parse(String text) {
         var said = text.strip().toLowerCase(Locale.ROOT).replaceAll("\\s+", " ");
         return first(
@@ -47,8 +49,7 @@ final class TimeParser {
                         form(written -> local(now.toLocalDate().atTime(LocalTime.parse(written)))))
                 .orElseThrow(() ->
                         new IllegalArgumentException(
-                                ("'%s' is no time: write 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00,"
-                                                + " yesterday 14:00, 10m or now")
+                                ("invalid time '%s': use a format such as" + " 2026-11-22T14:00:00Z, 2026-11-22 14:00, 14:00," + " yesterday 14:00, 10m or now")
                                         .formatted(text)));
     }
 

@@ -8,17 +8,19 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code selvedge topology}: who is or was linked with whom. */
+/**
+ * Implements {@code selvedge topology}, which shows the current or past links between nodes.
+ */
 @Command(
         name = "topology",
-        description = "Sites, and the links between nodes, now or then.",
+        description = "Show the sites and the links between nodes, now or at a past time.",
         footer = {
             "  selvedge topology",
             "  selvedge topology --at 2h -o json",
             "  selvedge topology --svg"
         })
 final class TopologyCommand extends PointInTimeCommand {
-    @Option(names = "--svg", description = "As a picture.")
+    @Option(names = "--svg", description = "Print the topology as an SVG image.")
     private boolean picture;
 
     TopologyCommand() {

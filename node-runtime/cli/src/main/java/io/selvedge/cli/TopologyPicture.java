@@ -9,12 +9,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A topology as SVG: connectors in the middle, the others on a ring around them, site by site. */
+/**
+ * Renders the topology as an SVG image. Connectors are in the center, and the other nodes form a ring around them, grouped by site.
+ */
 final class TopologyPicture {
     private static final double MARGIN = 150;
     private static final double RADIUS_MIN = 190;
 
-    /** Along the ring, for each node. */
+    /**
+     * The arc length that each node needs on the ring, in SVG units.
+     */
     private static final double ROOM = 46;
 
     private static final Map<String, String> STROKES =
@@ -85,7 +89,9 @@ final class TopologyPicture {
         }
     }
 
-    /** Bent between two of the ring, so that none runs through a connector. */
+    /**
+     * Returns the SVG path of a link. Links between two nodes on the ring are curved, so that they do not cross a connector.
+     */
     private static String curve(JsonView link, Dot from, Dot to) {
         double bend = from.inner() || to.inner() ? 0 : 0.15;
         return format(
@@ -125,7 +131,8 @@ final class TopologyPicture {
         return text.replace("&", "&amp;").replace("<", "&lt;");
     }
 
-    @SuppressWarnings("AnnotateFormatMethod") // its annotation is on no class path of ours
+    @SuppressWarnings("AnnotateFormatMethod") // the @FormatMethod annotation is not on the class
+                                              // path
     private static String format(String pattern, Object... values) {
         return String.format(Locale.ROOT, pattern, values);
     }

@@ -13,11 +13,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge validate}. */
+/**
+ * Implements {@code selvedge validate}, which checks manifests for errors without applying them.
+ */
 @Command(
         name = "validate",
         description = {
-            "Say what is wrong in manifests, each with its file, line, field and fix, and end with 1.",
+            "Check manifests and print each error with its file, line, field and" + " suggested fix.",
             "With --config, also check them against the authority's manifests. Without a PATH, check only the authority's manifests."
         },
         footer = {

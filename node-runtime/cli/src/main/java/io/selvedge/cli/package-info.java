@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** The command line: {@link io.selvedge.cli.Selvedge} is the root of all commands. */
+/**
+ * The command-line interface. {@link io.selvedge.cli.Selvedge} is the entry point for all commands.
+ */
 @NullMarked
 package io.selvedge.cli;
 

@@ -53,7 +53,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An operator's way with the authority: out, in, and back from nothing. */
+/**
+ * Tests the {@code authority} commands that export, import and rebuild the authority's journal.
+ */
 class AuthorityCommandTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String CLUSTER = "beijing";
@@ -99,7 +101,9 @@ class AuthorityCommandTest {
                 .doesNotContain("PRIVATE", "sealed");
     }
 
-    /** Or a machine could join in its place that nobody let in. */
+    /**
+     * Without the revocation, an unauthorized host could join under the name of the revoked node.
+     */
     @Test
     void whoWasRevokedIsSoInAFolderThatIsMadeWhole() throws IOException {
         var key = RecordKeys.generate(RANDOM).recordKey();
@@ -154,7 +158,7 @@ class AuthorityCommandTest {
         refused("put the authority's key there first");
         AtomicFile.writeSecret(folder.resolve("empty/authority.key"), authority.toPem());
         run(ExitCode.DONE, "import", "empty", file);
-        assertThat(folder.resolve("empty/trust")).as("the folder is whole again").exists();
+        assertThat(folder.resolve("empty/trust")).as("the authority directory is restored").exists();
     }
 
     @Test
@@ -171,7 +175,9 @@ class AuthorityCommandTest {
         refused("holds no records: name the data-dir of a node");
     }
 
-    /** It would publish, and nobody would take it; all would look well. */
+    /**
+     * An authority with an untrusted key would look healthy, but no node would accept its records.
+     */
     @Test
     void noJournalIsBuiltForAKeyThatNobodyObeys() throws IOException {
         AtomicFile.writeSecret(
@@ -202,7 +208,7 @@ class AuthorityCommandTest {
         assertThat(said.toString()).contains("new authority " + next, "signed anew");
         assertThat(view("first").isAuthority(next)).isTrue();
         assertThat(view("first").grants())
-                .as("the lost key counts until it is retired")
+                .as("the lost key stays trusted until it is retired")
                 .isNotEmpty();
 
         var lost = authority.recordKey().hex();
@@ -211,7 +217,9 @@ class AuthorityCommandTest {
         assertThat(view("first").isRevoked(authority.recordKey())).isFalse();
     }
 
-    /** A cloud node's settings and enrolment. */
+    /**
+     * Creates the configuration and the enrollment directory of a cloud node under the given root key.
+     */
     private void place(String name, RecordKeys under) throws IOException {
         var home = Files.createDirectory(folder.resolve(name));
         var enrolment = Files.createDirectory(home.resolve("enrolment"));

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands that ask the authority, on the socket of a cloud node. */
+/**
+ * Tests the commands that query the authority through the socket of a cloud node.
+ */
 class AuthorityCommandsTest {
     @TempDir private Path folder;
     private final Story story = new Story();
@@ -68,7 +70,7 @@ class AuthorityCommandsTest {
                 .asString()
                 .matches("WHEN +BY +EVENT +WHAT +CAUSE");
         assertThat(out.toString())
-                .contains("established", "the tunnel stands: direct")
+                .contains("established", "the tunnel is up: direct")
                 .contains("edge1  established")
                 .contains("planned (Community beijing/community:line@1.3)");
     }
@@ -90,7 +92,7 @@ class AuthorityCommandsTest {
         err.getBuffer().setLength(0);
         assertThat(run("history", "edge2", "egde1")).isEqualTo(ExitCode.NOT_FOUND.code());
         assertThat(err.toString())
-                .as("of two the one that is wrong")
+                .as("the error identifies which of the two names is unknown")
                 .isEqualTo("selvedge: nothing is called 'egde1'; did you mean edge1?\n");
     }
 
@@ -108,7 +110,7 @@ class AuthorityCommandsTest {
     @Test
     void statusBeginsWithWhatIsWrongInTheManifests() {
         assertThat(run("status")).isZero();
-        assertThat(out.toString()).contains("\n! a.yaml:1:1: is wrong; mend it\nNODE");
+        assertThat(out.toString()).contains("\n! a.yaml:1:1: is wrong; fix it\nNODE");
     }
 
     @Test
@@ -123,12 +125,14 @@ class AuthorityCommandsTest {
         out.getBuffer().setLength(0);
         assertThat(run("status", "--at", Story.START.plusSeconds(90).toString())).isZero();
         assertThat(out.toString())
-                .as("of then nobody knows, so there is no column of it")
+                .as("past health is not recorded, so its columns are omitted")
                 .contains("NODE ")
                 .doesNotContain("carries", "doctor", "HEALTH", "LAST SEEN", "PROBLEM");
     }
 
-    /** After a restore, an empty table would say that all is lost. */
+    /**
+     * After a restore, an empty table would wrongly suggest that all data is lost.
+     */
     @Test
     void whatHasYetToBeReadIsNoEmptyFabric() throws IOException {
         socket.close();
@@ -190,7 +194,9 @@ class AuthorityCommandsTest {
                         """);
     }
 
-    /** A script would take 0 for a way that is proven. */
+    /**
+     * A script would interpret exit code 0 as a verified path.
+     */
     @Test
     void whereAnEndIsSilentNobodySaysThatAllIsWell() {
         for (var command : List.of("why-not", "explain")) {

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** R3: what is known is on the screen before anybody waits for a node that is far or silent. */
+/**
+ * Checks that diagnostic commands print partial results before they wait for slow or unresponsive nodes.
+ */
 class FirstAnswerTest {
     private static final String ANSWER =
             """

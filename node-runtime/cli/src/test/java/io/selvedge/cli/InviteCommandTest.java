@@ -37,7 +37,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node's life by commands, beside an authority that decides as a running one does. */
+/**
+ * Tests inviting, joining and revoking a node through the CLI, with a background thread that acts as the running authority.
+ */
 class InviteCommandTest {
     private static final Pattern TOKEN = Pattern.compile("selvedge-join-[-\\w]+");
 
@@ -90,7 +92,7 @@ class InviteCommandTest {
         var line =
                 "invite edge1 --address 127.0.0.1 --port %d --config %s/node.conf"
                         .formatted(port, temp);
-        // Not in the common pool, where the authority's entities live.
+        // Avoid the common pool, because the authority's entities run there.
         var invite = new FutureTask<>(() -> execute(said, line));
         Thread.ofVirtual().start(invite);
         var token = token(said, invite);
@@ -130,7 +132,9 @@ class InviteCommandTest {
                 .contains("nobody is invited");
     }
 
-    /** As the cloud node does that reads the folders, and holds what is published. */
+    /**
+     * Acts as the cloud node: publishes records whenever the registrations change, and stores them.
+     */
     private void decide() {
         var folder = new AuthorityFolder(temp.resolve("authority"));
         var folders =

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An operator's way with manifests: the demo's, on a cloud node whose fabric does all at once. */
+/**
+ * Tests the manifest commands on the demo's manifests, with a fake cloud node that reports every change as applied immediately.
+ */
 class ManifestsCommandsTest {
     @TempDir private static Path home;
     private static DemoPlace demo;
@@ -177,7 +179,9 @@ class ManifestsCommandsTest {
         assertThat(execute("validate", "../../examples/demo")).isZero();
     }
 
-    /** The demo's Communities, where edge4 left the first. */
+    /**
+     * Writes a copy of the demo's Communities in which edge4 is removed from the first Community.
+     */
     private Path without4() throws IOException {
         var file = folder.resolve("communities.yaml");
         return Files.writeString(

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node starts with the same class path and options, whoever starts it. */
+/**
+ * Checks that systemd and the launcher script start a node with the same class path and JVM options.
+ */
 class NodeProgramTest {
     private static final String DIST = "selvedge.dist";
 
@@ -82,7 +84,9 @@ class NodeProgramTest {
         }
     }
 
-    /** The launcher of a checkout where Java is a script. */
+    /**
+     * Runs the launcher in a checkout in which a shell script replaces the {@code java} binary.
+     */
     @Test
     void theLauncherStartsWhatIsPrinted() throws IOException, InterruptedException {
         var launcher = folder.resolve("selvedge");
@@ -115,7 +119,9 @@ class NodeProgramTest {
         assertThat(file.toFile().setExecutable(true)).isTrue();
     }
 
-    /** What systemd starts. */
+    /**
+     * Installs the node and returns the {@code ExecStart} command of its systemd unit.
+     */
     private String installed(Path config) throws IOException {
         assertThat(install(config)).as("%s", err).isZero();
         try (var unit = Files.lines(folder.resolve("etc/systemd/system/selvedge.service"))) {
@@ -126,7 +132,9 @@ class NodeProgramTest {
         }
     }
 
-    /** Below a root folder where the demo's machine is found at its own path. */
+    /**
+     * Installs the node under a temporary root, in which a symlink provides the demo's directory at its original path.
+     */
     private int install(Path config) throws IOException {
         var machine = folder.resolve(Path.of("/").relativize(demo.folder()));
         Files.createDirectories(machine.getParent());

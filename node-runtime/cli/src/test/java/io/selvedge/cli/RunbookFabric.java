@@ -52,14 +52,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of a fabric as far as records go: each starts from its real folders, keeps what it
- * holds on its real disk, and gossips with those to whom both their plans have a tunnel. The
- * authority decides over its real journal.
+ * Simulates record replication between the nodes of a fabric for the runbook tests.
+ * <p>Each node starts from its real directories and stores its records on disk. Two nodes gossip if both of their plans contain the tunnel between them. The authority uses its real journal.
  */
 final class RunbookFabric implements AutoCloseable {
     private static final Instant BEGIN = Instant.parse("2026-11-23T12:00:00Z");
 
-    /** Seconds, of two ticks each, in which gossip has told everybody everything. */
+    /**
+     * The simulated seconds (two ticks each) that gossip needs to deliver all records to all nodes.
+     */
     private static final int SETTLED = 40;
 
     private final SortedMap<String, Life> lives = new TreeMap<>();
@@ -67,7 +68,9 @@ final class RunbookFabric implements AutoCloseable {
     private final Random random = new Random(1);
     private long ticks;
 
-    /** A node's process, and the tunnels that its machine has. */
+    /**
+     * A running node and the tunnels of its host.
+     */
     private static final class Life {
         final NodeSettings settings;
         final Identity identity;
@@ -91,7 +94,9 @@ final class RunbookFabric implements AutoCloseable {
                             GossipSettings.DEFAULT);
         }
 
-        /** Without settings nothing is planned, and what stands stays. */
+        /**
+         * Returns the planned peers. If the view has no fabric settings, the existing tunnels remain.
+         */
         Set<Subject> tunnels() {
             var view = node.view();
             if (!Objects.equals(view, planned) && view.settings() != null) {
@@ -125,7 +130,9 @@ final class RunbookFabric implements AutoCloseable {
         }
     }
 
-    /** Cuts edges off from everybody, in the place of those that were. */
+    /**
+     * Disconnects the given edges from all other nodes, and reconnects any that were disconnected before.
+     */
     void cutOff(String... names) {
         cutOff.clear();
         cutOff.addAll(List.of(names));
@@ -136,16 +143,15 @@ final class RunbookFabric implements AutoCloseable {
     }
 
     /**
-     * What a running cloud node does with its manifests, as {@code IntentController}; then all
-     * hear.
+     * Applies the manifests of a cloud node as {@code IntentController} does, and then gossips the published records to all reachable nodes.
      */
     void govern(String name) throws Exception {
         var life = life(name);
         var settings = AuthoritySettings.of(life.settings);
         var folders = Objects.requireNonNull(settings.folders());
         var signer = RecordKeyFile.read(settings.key());
-        assertThat(life.node.view().isAuthority(signer.key())).as("%s is obeyed", name).isTrue();
-        assertThat(life.node.view().isRevoked(signer.key())).as("%s is revoked", name).isFalse();
+        assertThat(life.node.view().isAuthority(signer.key())).as("the authority key of %s is trusted", name).isTrue();
+        assertThat(life.node.view().isRevoked(signer.key())).as("the authority key of %s is revoked", name).isFalse();
         var read = new FolderIntent(folders.intent()).read();
         assertThat(read).isInstanceOf(IntentResult.Loaded.class);
         var intent = ((IntentResult.Loaded) read).intent();
@@ -163,7 +169,9 @@ final class RunbookFabric implements AutoCloseable {
         gossip();
     }
 
-    /** Lets everybody talk who can. */
+    /**
+     * Runs gossip between all connected nodes for long enough to converge.
+     */
     void gossip() throws IOException {
         for (int tick = 0; tick < 2 * SETTLED; tick++) {
             ticks++;
@@ -219,7 +227,9 @@ final class RunbookFabric implements AutoCloseable {
         return reached;
     }
 
-    /** As when the authority's folder was made whole without it. */
+    /**
+     * Replaces the CA with a new one, as happens when the authority directory is rebuilt without the old CA.
+     */
     static Certificate replaceIssuer(Path authority) throws IOException {
         var issuer = CertificateAuthority.create("beijing", BEGIN, new SecureRandom());
         AtomicFile.writeSecret(authority.resolve("ca.key"), issuer.keyPem());
@@ -227,7 +237,9 @@ final class RunbookFabric implements AutoCloseable {
         return issuer.certificate();
     }
 
-    /** By whose certificate a node proves itself. */
+    /**
+     * Returns the certificate of the CA that issued the node's TLS certificate.
+     */
     static Certificate issuer(Path enrolment) throws IOException, GeneralSecurityException {
         var stores = TlsStores.in(enrolment);
         var password = stores.password().toCharArray();
@@ -240,7 +252,7 @@ final class RunbookFabric implements AutoCloseable {
     }
 
     private Life life(String name) {
-        return Objects.requireNonNull(lives.get(name), () -> name + " does not run");
+        return Objects.requireNonNull(lives.get(name), () -> name + " is not running");
     }
 
     private Instant now() {

@@ -11,13 +11,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** What an operator reads. */
+/**
+ * Reads the commands and their example output from the runbook {@code docs/authority-backup.md}.
+ */
 final class RunbookPage {
     private static final Path PAGE = Path.of("../../docs/authority-backup.md");
 
     private RunbookPage() {}
 
-    /** The lines of a section's code: commands, and what they print. */
+    /**
+     * Returns the lines of the code blocks in a section: the commands and their output.
+     */
     static List<String> commands(String section) throws IOException {
         var lines = new ArrayList<String>();
         boolean inside = false;
@@ -31,11 +35,13 @@ final class RunbookPage {
                 lines.add(line);
             }
         }
-        assertThat(lines).as("commands of '%s'", section).isNotEmpty();
+        assertThat(lines).as("commands in section '%s'", section).isNotEmpty();
         return lines;
     }
 
-    /** A pattern of such a line: numbers, keys and the database are others than on the page. */
+    /**
+     * Converts a line of example output to a regex that accepts any numbers, keys and database location.
+     */
     static String like(String line) {
         var marked =
                 line.replaceAll("\\b[0-9a-f]{8}\\.\\.\\.", "\u0001")

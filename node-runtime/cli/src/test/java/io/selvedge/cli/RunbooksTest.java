@@ -33,8 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * An operator who loses, one after the other, all that an authority has, and does what {@code
- * docs/authority-backup.md} says, command by command. Some edges are cut off whenever it happens.
+ * Runs every recovery procedure in {@code docs/authority-backup.md} command by command, losing each part of the authority's state in turn. Some edges are disconnected during some of the recoveries.
  */
 @Tag("slow")
 class RunbooksTest {
@@ -67,9 +66,9 @@ class RunbooksTest {
 
         var said = fabric.view("edge1").grants();
         follow("Move to another machine");
-        assertThat(fabric.view("edge1").grants()).as("nothing is said anew").isEqualTo(said);
+        assertThat(fabric.view("edge1").grants()).as("no grant is republished").isEqualTo(said);
         for (var left : List.of(CONFIG, "/etc/selvedge/enrolment", AUTHORITY)) {
-            assertThat(on("cloud1", left)).as("what a second one could start from").doesNotExist();
+            assertThat(on("cloud1", left)).as("files from which a second authority could start").doesNotExist();
         }
         settle();
         assertObeyed();
@@ -81,7 +80,7 @@ class RunbooksTest {
 
         loseFolder();
         follow("The authority's folder is lost");
-        assertThat(granted("cloud1")).as("restored with its folder").isEqualTo(granted);
+        assertThat(granted("cloud1")).as("grants after restoring the authority directory").isEqualTo(granted);
         assertObeyed();
 
         loseFolder();
@@ -95,7 +94,7 @@ class RunbooksTest {
             Files.delete(on(node, "/etc/selvedge/enrolment/authority.key"));
         }
         follow("The key is lost as well");
-        assertThat(granted("cloud1")).as("under a new key").isEqualTo(granted);
+        assertThat(granted("cloud1")).as("grants under a new authority key").isEqualTo(granted);
         assertObeyed();
         for (var edge : EDGES) {
             assertThat(granted(edge)).as("%s", edge).containsKey(edge);
@@ -103,7 +102,7 @@ class RunbooksTest {
         }
         enrolOneMore();
         assertThat(on("cloud1", AUTHORITY + "/ca.crt"))
-                .as("who joins now is known to those of before")
+                .as("the CA is unchanged, so existing nodes trust new nodes")
                 .hasContent(issuer);
         var next = RunbookFabric.replaceIssuer(on("cloud1", AUTHORITY));
         follow("The CA is lost");
@@ -111,7 +110,7 @@ class RunbooksTest {
     }
 
     /**
-     * Who was cut off is back; then what the manifests say anew is believed by whom it is about.
+     * Reconnects all edges, adds a Community, and checks that its members accept it from the authority.
      */
     private void assertObeyed() throws Exception {
         fabric.cutOff();
@@ -128,11 +127,13 @@ class RunbooksTest {
                         .formatted(name));
         fabric.govern("cloud1");
         for (var edge : List.of("edge2", "edge4")) {
-            assertThat(fabric.view(edge).members(name)).as("%s by %s", name, edge).hasSize(2);
+            assertThat(fabric.view(edge).members(name)).as("members of %s in the view of %s", name, edge).hasSize(2);
         }
     }
 
-    /** A folder that was made whole again can enrol. */
+    /**
+     * Checks that the restored authority directory can enroll a new node.
+     */
     private void enrolOneMore() throws IOException {
         Files.writeString(
                 on("cloud1", "/etc/selvedge/intent/edge9.yaml"),
@@ -151,7 +152,9 @@ class RunbooksTest {
         assertThat(selvedge(args)).contains("edge9: ").doesNotContain("edge1: ");
     }
 
-    /** Plays all commands of a section, in their order, and sees that they say what it shows. */
+    /**
+     * Runs the commands of a runbook section in order, and checks their output against the runbook.
+     */
     private void follow(String section) throws Exception {
         var said = "";
         for (var line : RunbookPage.commands(section)) {
@@ -164,7 +167,7 @@ class RunbooksTest {
                 }
             } else {
                 assertThat(said)
-                        .as("%s: what the page shows", section)
+                        .as("%s: output shown in the runbook", section)
                         .containsPattern(RunbookPage.like(line));
             }
         }
@@ -178,7 +181,7 @@ class RunbooksTest {
                         .collect(Collectors.toCollection(ArrayList::new));
         return switch (command.getFirst()) {
             case "selvedge" ->
-                    // What 'install' and 'uninstall' do to a machine they would do to this one.
+                    // Skip 'node install' and 'node uninstall', which would change the test host.
                     here.getFirst().equals("node") ? "" : selvedge(here);
             case "tar" -> {
                 here.addFirst("tar");
@@ -205,7 +208,7 @@ class RunbooksTest {
                 if (journal.isEmpty()) {
                     Files.move(on(node, command.get(1)), on(node, command.get(2)));
                 } else {
-                    configure(newDatabase()); // as the page says of PostgreSQL
+                    configure(newDatabase()); // as the runbook advises for PostgreSQL
                 }
                 yield "";
             }
@@ -215,11 +218,13 @@ class RunbooksTest {
                 copy(on(isRemote ? "cloud1" : node, from), on(node, command.getLast()));
                 yield "";
             }
-            default -> throw new AssertionError("teach this test " + command);
+            default -> throw new AssertionError("this test does not support the command " + command);
         };
     }
 
-    /** On real machines the same settings name the same places. */
+    /**
+     * Rewrites the paths in a copied configuration. On real hosts the paths would be identical.
+     */
     private void relocate(String from, String to) throws IOException {
         var config = on(to, CONFIG);
         var text = Files.readString(config);
@@ -227,7 +232,9 @@ class RunbooksTest {
                 config, text.replace(machines.resolve(from) + "/", machines.resolve(to) + "/"));
     }
 
-    /** The page calls a machine by its node, so what moved is where it was, for what follows. */
+    /**
+     * Moves the node back from the host "new", because the later sections of the runbook call its host "cloud1".
+     */
     private void settle() throws Exception {
         fabric.stop("cloud1");
         for (var folder : List.of("/etc/selvedge", "/var/lib/selvedge")) {
@@ -243,7 +250,9 @@ class RunbooksTest {
         Files.setPosixFilePermissions(to, PosixFilePermissions.fromString("rw-------"));
     }
 
-    /** The other cloud nodes are there already when the one that publishes comes last. */
+    /**
+     * Starts a node. The authority publishes only after the last cloud node has started.
+     */
     private void start(String machine) throws Exception {
         var node = machine.equals("new") ? "cloud1" : machine;
         fabric.start(node, on(machine, CONFIG));
@@ -263,7 +272,9 @@ class RunbooksTest {
         return said.toString().replaceAll(Pattern.quote(machines.toString()) + "/\\w+", "");
     }
 
-    /** With all that is in it. */
+    /**
+     * Deletes the authority directory and its contents, including the journal.
+     */
     private void loseFolder() throws IOException {
         try (var files = Files.walk(on("cloud1", AUTHORITY))) {
             for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -334,7 +345,9 @@ class RunbooksTest {
                 : List.of("--journal", journal, "--password-file", password().toString());
     }
 
-    /** Says where the journal is; empty for a file. */
+    /**
+     * Sets the journal URL on all cloud nodes. An empty URL selects the H2 file.
+     */
     private void configure(String where) throws IOException {
         journal = where;
         var authority =
@@ -371,12 +384,16 @@ class RunbooksTest {
         return machines.resolve("password");
     }
 
-    /** Where a machine's path is here. */
+    /**
+     * Maps an absolute path on a simulated host to its location in the test directory.
+     */
     private Path on(String node, String path) {
         return machines.resolve(node).resolve(path.substring(1));
     }
 
-    /** What nodes have, by name, as far as one believes it. */
+    /**
+     * Returns a summary of each grant in the view of the given node, keyed by node name.
+     */
     private SortedMap<String, String> granted(String node) {
         View view = fabric.view(node);
         return view.grants().entrySet().stream()

@@ -80,7 +80,9 @@ class SelvedgeTest {
         command.getSubcommands().values().forEach(SelvedgeTest::assertHelpOmitsLabs);
     }
 
-    /** For them the JVM looks into every jar, which takes longer than the command. */
+    /**
+     * A logger lookup makes the JVM scan every jar, which takes longer than the command itself.
+     */
     @Test
     void nobodyLooksForLoggersAsACommandEnds() throws Exception {
         var command =

@@ -12,8 +12,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Every door as one target of Jazzer, whose start takes longer than a short search: the first byte
- * of an input says which door gets the others.
+ * Combines all fuzz targets into one Jazzer target, because starting Jazzer takes longer than a short search. The first byte of an input selects the fuzz target that receives the remaining bytes.
  */
 public final class AllDoors {
     private static final List<Door> DOORS = List.of(Door.values());
@@ -21,7 +20,9 @@ public final class AllDoors {
 
     private AllDoors() {}
 
-    /** Makes the fixtures, before the time counts. */
+    /**
+     * Creates the fixtures before the timed search starts.
+     */
     public static void fuzzerInitialize() {
         DOORS.forEach(door -> door.take(new byte[0]));
     }
@@ -39,7 +40,9 @@ public final class AllDoors {
         TRIED.forEach((door, inputs) -> System.out.printf("tried %s %d%n", door, inputs));
     }
 
-    /** Fills a folder with what is kept for each door. */
+    /**
+     * Writes the corpus of every fuzz target to a directory, prefixing each input with its selector byte.
+     */
     static Path corpus(Path folder) throws IOException {
         Files.createDirectories(folder);
         int number = 0;

@@ -55,7 +55,9 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Where bytes come in that somebody else made; each names in which way it may refuse them. */
+/**
+ * The entry points that parse untrusted bytes, each with the exception type that it may throw to reject an input.
+ */
 enum Door {
     RECORD(in -> SignedRecord.parse(Bytes.of(in)).statement(), MalformedRecord.class),
     GOSSIP(in -> GossipCodec.decode(Bytes.of(in)), MalformedRecord.class),
@@ -85,17 +87,21 @@ enum Door {
             in -> CertificateAuthority.fromPem(Fixtures.CA_KEY, text(in)),
             IllegalArgumentException.class);
 
-    /** What is done with an input. */
+    /**
+     * Passes an input to the code under test.
+     */
     private interface Use {
         void of(byte[] input) throws Exception;
     }
 
-    /** What is never thrown. */
+    /**
+     * The rejection type of fuzz targets that must not throw any exception.
+     */
     private static final class None extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
 
-    @SuppressWarnings("ImmutableEnumChecker") // none of them has a state of its own
+    @SuppressWarnings("ImmutableEnumChecker") // the parsers have no state of their own
     private final Use use;
 
     private final Class<? extends Exception> refusal;
@@ -105,13 +111,15 @@ enum Door {
         this.refusal = refusal;
     }
 
-    /** Returns when the input was taken or refused; all else that may happen is a fault. */
+    /**
+     * Runs the fuzz target, and returns normally if it accepts the input or rejects it with the declared exception. Any other outcome is a bug.
+     */
     void take(byte[] input) {
         try {
             use.of(input);
         } catch (Exception thrown) {
             if (!refusal.isInstance(thrown)) {
-                throw new IllegalStateException(this + " neither takes nor refuses it", thrown);
+                throw new IllegalStateException(this + " threw an unexpected exception", thrown);
             }
         }
     }
@@ -134,11 +142,13 @@ enum Door {
     private static void backup(byte[] input) throws IOException {
         var reader = new BackupReader("backup", new ByteArrayInputStream(input));
         while (reader.next() != null) {
-            // each row is read
+            // Read and discard every row.
         }
     }
 
-    /** What those need that do not read bytes alone. */
+    /**
+     * Shared fixtures for the fuzz targets that need more than the input bytes.
+     */
     private static final class Fixtures {
         static final String PROCESS = "fuzz-" + ProcessHandle.current().pid();
         static final AuditApi API =

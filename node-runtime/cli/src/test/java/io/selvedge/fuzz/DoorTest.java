@@ -15,7 +15,9 @@ import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Plays the kept inputs of every door, and others near them. */
+/**
+ * Runs every fuzz target on its stored corpus and on mutations of that corpus.
+ */
 class DoorTest {
     private static final int NEAR = 20;
 
@@ -36,13 +38,16 @@ class DoorTest {
     private static List<byte[]> kept(Door door) throws IOException {
         var inputs = new ArrayList<>(Fuzzing.kept(door));
         if (door == Door.RECORD_KEY) {
-            // The tree keeps no key, not even one that opens nothing.
+            // Generate the key, because the repository must not contain private keys, even unused
+            // ones.
             inputs.add(RecordKeys.generate(new SecureRandom()).toPem().getBytes(UTF_8));
         }
         return inputs;
     }
 
-    /** The beginning of one and the end of another, with a byte of its own where they meet. */
+    /**
+     * Splices a prefix of one input and a suffix of another, with a random byte between them.
+     */
     private static byte[] near(byte[] one, byte[] other, Random random) {
         int from = random.nextInt(one.length + 1);
         int to = random.nextInt(other.length + 1);
@@ -57,7 +62,7 @@ class DoorTest {
         try {
             door.take(input);
         } catch (RuntimeException | Error fault) {
-            throw new AssertionError(door + " broke by " + HexFormat.of().formatHex(input), fault);
+            throw new AssertionError(door + " failed on input " + HexFormat.of().formatHex(input), fault);
         }
     }
 }

@@ -11,9 +11,8 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * Has Jazzer search, door by door, for inputs that are neither taken nor refused: it keeps what
- * leads to code that nothing led to before, and goes on from there. Run by {@code ./selvedge fuzz
- * [SECONDS [DOOR]]}, so many seconds for each; ends with 1 when a door broke.
+ * Runs Jazzer's coverage-guided search on each fuzz target, to find inputs that cause an unexpected exception.
+ * <p>Run it with {@code ./selvedge fuzz [SECONDS [TARGET]]}, where SECONDS is the time per fuzz target. Exits with 1 if any fuzz target failed.
  */
 public final class Fuzzing {
     private static final Path KEPT = Path.of("src/test/resources/io/selvedge/fuzz");
@@ -23,18 +22,24 @@ public final class Fuzzing {
 
     private Fuzzing() {}
 
-    /** What Jazzer calls first, in a process of its own. */
+    /**
+     * Selects the fuzz target. Jazzer calls this method once, in a separate process.
+     */
     public static void fuzzerInitialize(String[] arguments) {
         door = Door.valueOf(arguments[0]);
-        door.take(new byte[0]); // Its fixtures are made before the time counts.
+        door.take(new byte[0]); // Creates the fixtures before the timed search.
     }
 
-    /** What Jazzer calls with each input. */
+    /**
+     * Runs the selected fuzz target. Jazzer calls this method for each input.
+     */
     public static void fuzzerTestOneInput(byte[] input) {
         door.take(input);
     }
 
-    /** The inputs that are kept for a door. */
+    /**
+     * Returns the stored corpus of a fuzz target.
+     */
     static List<byte[]> kept(Door door) throws IOException {
         var inputs = new ArrayList<byte[]>();
         try (var files = Files.list(folder(door))) {
@@ -58,7 +63,7 @@ public final class Fuzzing {
                 broken.add(each);
             }
         }
-        System.out.printf("broken doors: %s; what was found is in %s%n", broken, FOUND);
+        System.out.printf("failed fuzz targets: %s; the findings are in %s%n", broken, FOUND);
         System.exit(broken.isEmpty() ? 0 : 1);
     }
 
@@ -66,7 +71,9 @@ public final class Fuzzing {
         return jazzer(Fuzzing.class, door.name(), folder(door), seconds, 0);
     }
 
-    /** Ends with 0 when the target held; a seed of 0 is a new one each time. */
+    /**
+     * Builds a Jazzer process that exits with 0 if it finds no failure. A seed of 0 selects a random seed.
+     */
     static ProcessBuilder jazzer(
             Class<?> target, String name, Path corpus, String seconds, int seed)
             throws IOException {

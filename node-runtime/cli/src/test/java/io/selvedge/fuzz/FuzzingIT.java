@@ -13,7 +13,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs Jazzer for two minutes on all fuzz targets, from the seed of the test run. */
+/**
+ * Runs Jazzer for two minutes on all fuzz targets, using the seed of the test run.
+ */
 @Tag("search")
 class FuzzingIT {
     private static final int NEW_INPUTS_MIN = 50;
@@ -39,12 +41,12 @@ class FuzzingIT {
 
         var said = BoundedFile.ending(log, 16_000);
         assertThat(jazzer.exitValue()).as(said).isZero();
-        assertThat(said).as("it saw our code").containsPattern("DONE +cov: [1-9]");
+        assertThat(said).as("Jazzer measured coverage of the project's code").containsPattern("DONE +cov: [1-9]");
         for (var door : Door.values()) {
             var tried = Pattern.compile("tried " + door + " (\\d+)").matcher(said);
             assertThat(tried.find()).as(said).isTrue();
             assertThat(Integer.parseInt(tried.group(1)) - Fuzzing.kept(door).size())
-                    .as("new inputs at %s", door)
+                    .as("new inputs for %s", door)
                     .isGreaterThanOrEqualTo(NEW_INPUTS_MIN);
         }
     }

@@ -13,7 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** An IKE daemon that answers whatever it is told to. */
+/**
+ * A fake IKE daemon that replies to VICI commands with arbitrary bytes.
+ */
 final class RawDaemon {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
@@ -37,7 +39,9 @@ final class RawDaemon {
         }
     }
 
-    /** What a client makes of such an answer to a command. */
+    /**
+     * Sends a command through a real {@link ViciClient}, which receives the given bytes as the reply.
+     */
     void answer(byte[] bytes) throws IOException {
         answer = bytes;
         try (var client = new ViciClient(socket, PATIENCE)) {
@@ -51,7 +55,7 @@ final class RawDaemon {
                 client.read(ByteBuffer.allocate(1024));
                 RawSocket.say(client, answer);
             } catch (IOException gone) {
-                // The next one is served all the same.
+                // Continue with the next client.
             }
         }
     }

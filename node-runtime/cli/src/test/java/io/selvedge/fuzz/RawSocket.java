@@ -9,7 +9,9 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 
-/** A client that sends what it likes, and listens until the server closes. */
+/**
+ * A Unix socket client that sends arbitrary bytes and reads until the server closes the connection.
+ */
 final class RawSocket {
     private RawSocket() {}
 
@@ -20,7 +22,9 @@ final class RawSocket {
         }
     }
 
-    /** All of it, and that this was all; then waits until the other end has no more to say. */
+    /**
+     * Writes all bytes, shuts down the output, and then reads until the peer closes the connection.
+     */
     static void say(SocketChannel channel, byte[] bytes) throws IOException {
         try {
             var rest = ByteBuffer.wrap(bytes);
@@ -30,10 +34,10 @@ final class RawSocket {
             channel.shutdownOutput();
             var heard = ByteBuffer.allocate(8 * 1024);
             while (channel.read(heard.clear()) >= 0) {
-                // what it says is of no interest
+                // Discard the reply.
             }
         } catch (IOException hungUp) {
-            // Whoever had enough may close, whatever is still to be said.
+            // The peer may close the connection before it has read all bytes.
         }
     }
 }

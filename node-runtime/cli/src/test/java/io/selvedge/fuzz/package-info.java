@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Whatever comes from outside is taken or refused, as it was promised. {@link
- * io.selvedge.fuzz.Door} lists where it comes in, a folder of resources for each keeps inputs that
- * lead far into the code, and {@link io.selvedge.fuzz.Fuzzing} searches for more.
+ * Fuzz tests that check that every parser of external input either accepts the input or rejects it with its declared exception.
+ * <p>{@link io.selvedge.fuzz.FuzzTarget} lists the parsers. Each has a resource directory with a corpus of inputs that reach deep into the code. {@link io.selvedge.fuzz.Fuzzing} searches for more such inputs.
  */
 @NullMarked
 package io.selvedge.fuzz;

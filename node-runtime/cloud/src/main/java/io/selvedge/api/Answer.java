@@ -5,7 +5,9 @@ package io.selvedge.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.charset.StandardCharsets;
 
-/** An answer of the API, with HTTP's code for how it went. */
+/**
+ * A response of the authority API: an HTTP status code and a JSON body.
+ */
 record Answer(int status, JsonNode body) {
     static final int OK = 200;
     static final int WRONG = 400;
@@ -18,7 +20,9 @@ record Answer(int status, JsonNode body) {
         return new Answer(OK, body);
     }
 
-    /** Reads the form that it has as a line. */
+    /**
+     * Parses a response from its single-line JSON form, an object with the fields {@code status} and {@code body}.
+     */
     static Answer parse(String line) {
         var answer = ApiJson.parse(line.getBytes(StandardCharsets.UTF_8));
         return new Answer(answer.get("status").intValue(), answer.get("body"));

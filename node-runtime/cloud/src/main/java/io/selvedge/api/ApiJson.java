@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** What the API says, as JSON: times in ISO 8601, in UTC; what is not there is null. */
+/**
+ * Converts the responses of the authority API to JSON. Times are written in ISO 8601 and UTC, and absent values are written as null.
+ */
 final class ApiJson {
     private static final JsonMapper MAPPER =
             JsonMapper.builder()
@@ -54,7 +56,9 @@ final class ApiJson {
         return body;
     }
 
-    /** One line, whatever it repeats of a question. */
+    /**
+     * Builds an error body. Control characters are replaced, so that the message remains a single line even if it quotes the request.
+     */
     static ObjectNode problem(String problem) {
         var line = CONTROL.matcher(problem).replaceAll("\uFFFD");
         return MAPPER.createObjectNode().put("problem", line);

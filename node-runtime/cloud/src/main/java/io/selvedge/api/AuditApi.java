@@ -31,13 +31,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the questions that {@code openapi.json} describes, however they came. Thread-safe; may
- * wait for the database.
+ * Handles the API requests described in {@code openapi.json}, independently of the transport (HTTPS or the node's local socket).
+ * <p>Thread-safe. Calls may block on the database.
  */
 public final class AuditApi {
     private static final int LIMIT = 1_000;
 
-    /** So far may the clock of whoever asks for now be ahead. */
+    /**
+     * The tolerance for clock skew: a client that requests the current time may be this far ahead of the server.
+     */
     private static final Duration SKEW = Duration.ofMinutes(1);
 
     private final AuditTrail trail;
@@ -60,29 +62,33 @@ public final class AuditApi {
         this.inquiry = inquiry;
     }
 
-    /** The API's own description. */
+    /**
+     * Returns the contents of {@code openapi.json}, the OpenAPI description of this API.
+     */
     static byte[] description() {
         try (var in = AuditApi.class.getResourceAsStream("openapi.json")) {
-            return Objects.requireNonNull(in, "openapi.json is not in the jar").readAllBytes();
+            return Objects.requireNonNull(in, "openapi.json is missing from the jar").readAllBytes();
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
     }
 
     /**
-     * Answers one line on the node's socket, {@code GET /v1/status}, with one JSON document: the
-     * {@code status} and the {@code body} that HTTP would have.
+     * Handles a single-line request from the node's local socket, such as {@code GET /v1/status}.
+     * @return one JSON document with the {@code status} and {@code body} of the equivalent HTTP response
      */
     public String line(String line) {
         var answer =
                 line.startsWith("GET ")
                         ? get(line.substring("GET ".length()))
-                        : Answer.problem(Answer.WRONG, "ask GET /v1/openapi.json");
+                        : Answer.problem(Answer.WRONG, "invalid request: expected a line such as GET /v1/openapi.json");
         return "{\"status\":%d,\"body\":%s}"
                 .formatted(answer.status(), ApiJson.text(answer.body()));
     }
 
-    /** Answers for a path with its query. */
+    /**
+     * Handles a GET request for the given path and query string.
+     */
     Answer get(String target) {
         try {
             var asked = RequestUri.parse(target);
@@ -128,7 +134,7 @@ public final class AuditApi {
                 default ->
                         Answer.problem(
                                 Answer.NOT_FOUND,
-                                "there is no %s; see /v1/openapi.json".formatted(asked.path()));
+                                "unknown path %s; see /v1/openapi.json".formatted(asked.path()));
             };
         } catch (IllegalArgumentException wrong) {
             return Answer.problem(Answer.WRONG, String.valueOf(wrong.getMessage()));
@@ -159,14 +165,16 @@ public final class AuditApi {
                 : Answer.problem(Answer.NOT_FOUND, outside);
     }
 
-    /** Null when the moment is one of the history's. */
+    /**
+     * Returns an error message if the given time is outside the recorded history, or null if it is inside.
+     */
     private @Nullable String outside(Instant at, Instant now) {
         var beginning = trail.beginning();
         if (beginning == null) {
-            return "there is no history yet: nothing is journaled";
+            return "there is no history yet: the journal is empty";
         }
         return at.isBefore(beginning) || at.isAfter(now)
-                ? "%s is outside of the history, which spans %s to %s (now)"
+                ? "%s is outside the recorded history, which spans %s to %s (now)"
                         .formatted(at, beginning, now)
                 : null;
     }
@@ -188,7 +196,7 @@ public final class AuditApi {
             case Found.Ambiguous(var name, var kinds) ->
                     Answer.problem(
                             Answer.WRONG,
-                            "'%s' is %s: say which kind"
+                            "the name '%s' is ambiguous (matches %s): specify the kind"
                                     .formatted(
                                             name,
                                             kinds.stream()
@@ -201,7 +209,7 @@ public final class AuditApi {
         if ((kind == null || kind == EntityKind.NODE) && present.get().seen().containsKey(name)) {
             return Answer.problem(
                     Answer.UNAVAILABLE,
-                    "%s runs, and the authority has yet to read its past: ask again in some seconds"
+                    ("node %s is running, but the authority has not read its history" + " yet: retry in a few seconds")
                             .formatted(name));
         }
         var what = kind == null ? "nothing" : "no " + ApiJson.kind(kind);
@@ -210,8 +218,8 @@ public final class AuditApi {
         var problem =
                 ApiJson.problem(
                         ends.equals(name)
-                                ? "%s is called '%s'%s".formatted(what, name, hint)
-                                : "the history has no tunnel between %s: 'selvedge why-not %s' may tell why"
+                                ? "%s is named '%s'%s".formatted(what, name, hint)
+                                : ("the history has no tunnel between %s: run" + " 'selvedge why-not %s' to find out why")
                                         .formatted(ends, name.replace('|', ' ')));
         near.forEach(problem.putArray("near")::add);
         return new Answer(Answer.NOT_FOUND, problem);
@@ -226,7 +234,7 @@ public final class AuditApi {
                 .findFirst()
                 .orElseThrow(() ->
                         new IllegalArgumentException(
-                                "'%s' is no kind: node, tunnel, service, community or cluster"
+                                ("unknown kind '%s': use node, tunnel, service," + " community or cluster")
                                         .formatted(text)));
     }
 }

@@ -30,15 +30,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The API over HTTPS on a cloud node's fabric address: both ends prove by a certificate of the
- * fabric's CA who they are. A tenant of the cluster plane; ends with its actor system.
+ * Serves the authority API over HTTPS on a cloud node's fabric address. Client and server both authenticate with a certificate issued by the fabric's CA. The server runs as a component of the Akka cluster and stops with its actor system.
  */
 public final class AuthorityApi implements ClusterComponent {
     private static final Logger LOG = LoggerFactory.getLogger(AuthorityApi.class);
     private static final Duration AGAIN = Duration.ofSeconds(5);
     private static final Duration LAST_WORDS = Duration.ofSeconds(1);
 
-    /** Each question has a thread of its own, which may wait for the database. */
+    /**
+     * Runs each request on its own virtual thread, because a request may block on the database.
+     */
     private static final Executor THREADS =
             task -> Thread.ofVirtual().name("authority-api").start(task);
 
@@ -51,15 +52,18 @@ public final class AuthorityApi implements ClusterComponent {
     private final Supplier<SSLContext> tls;
     private final Predicate<X509Certificate> mayAsk;
 
-    /** Akka Management, which shares the port, and who may ask there. */
+    /**
+     * Supplies the routes of Akka Management, which shares the port and the access check of the authority API.
+     */
     @FunctionalInterface
     public interface Management {
         Function<HttpRequest, CompletionStage<HttpResponse>> routes(ActorSystem system);
     }
 
     /**
-     * @param tls with this node's certificate, trusting the fabric's CA alone
-     * @param mayAsk whether the holder of such a certificate may know all; called on many threads
+     * Creates the server without binding the port.
+     * @param tls supplies a TLS context that presents this node's certificate and trusts only the fabric's CA
+     * @param mayAsk decides whether a client certificate gives access to the whole API; called from multiple threads
      */
     public AuthorityApi(
             AuditApi api,
@@ -87,7 +91,7 @@ public final class AuthorityApi implements ClusterComponent {
                 .whenComplete((binding, failed) -> {
                     if (failed != null) {
                         LOG.error(
-                                "no authority API on {} port {} yet: {}",
+                                "failed to bind the authority API to {} port {}," + " retrying: {}",
                                 address,
                                 port,
                                 failed.getMessage());
@@ -123,9 +127,9 @@ public final class AuthorityApi implements ClusterComponent {
                 !isAllowed(request)
                         ? Answer.problem(
                                 Answer.FORBIDDEN,
-                                "only cloud nodes may ask: use the enrolment of one")
+                                "access denied: only cloud nodes may use this API;" + " use the enrollment credentials of a cloud node")
                         : !request.method().equals(HttpMethods.GET)
-                                ? Answer.problem(Answer.NOT_ALLOWED, "this API only reads: GET")
+                                ? Answer.problem(Answer.NOT_ALLOWED, "this API is read-only: use GET")
                                 : api.get(target(request));
         return HttpResponse.create()
                 .withStatus(answer.status())

@@ -8,11 +8,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an authority knows of this moment alone, which no journal tells.
- *
- * @param seen when nodes last answered, by name
- * @param problems sentences on what is wrong in what is wanted
- * @param wanted names what the authority wants by now; null where no manifests are read
+ * The part of the fabric's status that the authority knows only for the current moment and does not record in the journal.
+ * @param seen the time at which each node last responded, by node name
+ * @param problems messages that describe errors in the desired state
+ * @param wanted the hash that identifies the authority's current desired state; null on a node that reads no manifests
  */
 public record LiveStatus(
         Map<String, Instant> seen, List<String> problems, @Nullable String wanted) {

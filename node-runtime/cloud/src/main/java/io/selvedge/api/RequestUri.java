@@ -12,9 +12,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A path and its query; what is wrong in it is an {@link IllegalArgumentException}. */
+/**
+ * The path and query parameters of an API request. Invalid input causes an {@link IllegalArgumentException} whose message is meant for the client.
+ */
 record RequestUri(String path, Map<String, String> parameters) {
-    /** Two names of 253 letters, each written in three, with all else that can be said. */
+    /**
+     * The maximum length of a request URI. It fits two percent-encoded names of 253 characters plus all other parameters.
+     */
     static final int LENGTH_MAX = 2_000;
 
     private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
@@ -22,7 +26,7 @@ record RequestUri(String path, Map<String, String> parameters) {
     static RequestUri parse(String text) {
         if (text.length() > LENGTH_MAX) {
             throw new IllegalArgumentException(
-                    "the question is longer than %d characters: ask less".formatted(LENGTH_MAX));
+                    "the request is longer than %d characters: shorten it".formatted(LENGTH_MAX));
         }
         var uri = URI.create(text);
         var parameters = new TreeMap<String, String>();
@@ -31,11 +35,11 @@ record RequestUri(String path, Map<String, String> parameters) {
             for (var pair : query.split("&", -1)) {
                 int equals = pair.indexOf('=');
                 if (equals < 1) {
-                    throw new IllegalArgumentException("'" + pair + "' is not name=value");
+                    throw new IllegalArgumentException("query parameter '" + pair + "' is not in the form name=value");
                 }
                 var name = decode(pair.substring(0, equals));
                 if (parameters.put(name, decode(pair.substring(equals + 1))) != null) {
-                    throw new IllegalArgumentException("'" + name + "' is said twice");
+                    throw new IllegalArgumentException("query parameter '" + name + "' is given twice");
                 }
             }
         }
@@ -47,7 +51,7 @@ record RequestUri(String path, Map<String, String> parameters) {
         for (var name : parameters.keySet()) {
             if (!List.of(names).contains(name)) {
                 throw new IllegalArgumentException(
-                        "'%s' is no parameter of %s; see /v1/openapi.json".formatted(name, path));
+                        "unknown parameter '%s' for %s; see /v1/openapi.json".formatted(name, path));
             }
         }
         return this;
@@ -65,11 +69,11 @@ record RequestUri(String path, Map<String, String> parameters) {
     String required(String name) {
         var value = parameters.get(name);
         if (value == null || value.isEmpty()) {
-            throw new IllegalArgumentException(path + " needs a " + name);
+            throw new IllegalArgumentException(path + " requires the parameter " + name);
         }
         if (value.chars().anyMatch(Character::isISOControl)) {
             throw new IllegalArgumentException(
-                    "%s is '%s', and no name has control characters".formatted(name, value));
+                    "invalid %s '%s': control characters are not allowed".formatted(name, value));
         }
         return value;
     }
@@ -80,12 +84,12 @@ record RequestUri(String path, Map<String, String> parameters) {
             var time = value == null ? null : Instant.parse(value);
             if (time != null && (time.isBefore(Instant.EPOCH) || time.isAfter(LATEST))) {
                 throw new IllegalArgumentException(
-                        "%s is '%s': name a year from 1970 to 9999".formatted(name, value));
+                        "invalid %s '%s': the year must be between 1970 and 9999".formatted(name, value));
             }
             return time;
         } catch (DateTimeParseException wrong) {
             throw new IllegalArgumentException(
-                    "%s is '%s', not a time like 2026-11-22T14:00:00Z".formatted(name, value),
+                    "invalid %s '%s': expected a time such as 2026-11-22T14:00:00Z".formatted(name, value),
                     wrong);
         }
     }
@@ -96,7 +100,7 @@ record RequestUri(String path, Map<String, String> parameters) {
             return value == null ? without : Long.parseLong(value);
         } catch (NumberFormatException wrong) {
             throw new IllegalArgumentException(
-                    "%s is '%s', not a number".formatted(name, value), wrong);
+                    "invalid %s '%s': expected a number".formatted(name, value), wrong);
         }
     }
 
@@ -107,7 +111,7 @@ record RequestUri(String path, Map<String, String> parameters) {
             case "false" -> false;
             case String other ->
                     throw new IllegalArgumentException(
-                            "%s is '%s', not true or false".formatted(name, other));
+                            "invalid %s '%s': expected true or false".formatted(name, other));
         };
     }
 

@@ -10,13 +10,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What becomes of the objects of manifests, for whoever has to find it again. */
+/**
+ * Summarizes which objects a manifest change creates, replaces or deletes, and in which files.
+ */
 final class EditedObjects {
     private static final int NAMED_MAX = 10;
 
     private EditedObjects() {}
 
-    /** A sentence for each file in which something is another than before. */
+    /**
+     * Returns one summary line for each file whose objects differ between the two sets of manifests.
+     */
     static List<String> said(Declared before, Declared then) {
         var was = objects(before);
         var is = objects(then);
@@ -24,10 +28,10 @@ final class EditedObjects {
         is.forEach((key, object) -> {
             var former = was.remove(key);
             if (former == null || !former.content().equals(object.content())) {
-                note(said, object, former == null ? "is new" : "is replaced");
+                note(said, object, former == null ? "created" : "replaced");
             }
         });
-        was.values().forEach(gone -> note(said, gone, "is gone"));
+        was.values().forEach(gone -> note(said, gone, "deleted"));
         return said.entrySet().stream()
                 .map(file -> "in %s: %s".formatted(file.getKey(), listed(file.getValue())))
                 .toList();

@@ -13,7 +13,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** What somebody hands to a command: a file, a folder of such, or {@code -} for standard input. */
+/**
+ * Reads the manifests that are passed to a command: a file, a directory, or {@code -} for standard input.
+ */
 final class GivenManifests {
     static final FolderSnapshot.Whole NOTHING =
             new FolderSnapshot.Whole(new TreeMap<>(), new TreeSet<>());
@@ -23,14 +25,18 @@ final class GivenManifests {
 
     private GivenManifests() {}
 
-    /** As files that are to come into a folder. */
+    /**
+     * Reads the manifests as a change that adds them to the given directory.
+     */
     static FolderChange of(Path path, FolderSnapshot folder) throws IOException {
         return isPiped(path)
                 ? piped(System.in, folder instanceof FolderSnapshot.Whole whole ? whole : NOTHING)
                 : FolderChange.putting(path);
     }
 
-    /** As a folder of their own. */
+    /**
+     * Reads the manifests as a standalone directory snapshot.
+     */
     static FolderSnapshot.Whole alone(Path path) throws IOException {
         return (FolderSnapshot.Whole) of(path, NOTHING).over(NOTHING);
     }
@@ -43,7 +49,9 @@ final class GivenManifests {
         return path.toString().equals("-");
     }
 
-    /** Takes the place of what came the same way only when it has all objects of that. */
+    /**
+     * Reads manifests from a stream and chooses a file name for them. They replace a file from an earlier piped input only if they contain all objects of that file.
+     */
     static FolderChange piped(InputStream in, FolderSnapshot.Whole folder) throws IOException {
         var bytes = FolderChange.content(in);
         var text =
@@ -52,7 +60,7 @@ final class GivenManifests {
         if (text.text().isBlank()) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "standard input has no manifests in UTF-8: see what the command before it prints");
+                    "standard input is empty or not valid UTF-8; check the output" + " of the command that is piped in");
         }
         var keys = text.keys();
         for (var file : folder.files().keySet()) {

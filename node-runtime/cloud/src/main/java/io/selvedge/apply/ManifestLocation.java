@@ -25,25 +25,26 @@ import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Where an authority reads its manifests: a cloud node of this machine, which may run.
- *
- * @param key the file of the authority's record key
+ * The locations of an authority's manifests and state on a local cloud node. The node does not have to be running.
+ * @param key the file with the authority's record signing key
  */
 public record ManifestLocation(NodeSettings node, AuthorityFolders folders, Path key) {
-    /** By the settings of the cloud node. */
+    /**
+     * Reads the locations from the configuration file of the cloud node.
+     */
     public static ManifestLocation of(Path config) {
         var node = NodeSettings.load(config);
         var authority = AuthoritySettings.of(node);
         if (authority.folders() == null) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "%s has no intent.folder, nor intent.kubernetes: name the settings of the cloud node that reads the manifests"
+                    ("%s sets neither intent.folder nor intent.kubernetes; use the" + " configuration of the cloud node that reads the manifests")
                             .formatted(config));
         }
         if (Files.notExists(authority.folders().state())) {
             throw new CommandException(
                     ExitCode.FAILED,
-                    "the authority's folder %s is lost: docs/authority-backup.md says how it comes back"
+                    ("the authority directory %s is missing; see" + " docs/authority-backup.md to restore it")
                             .formatted(authority.folders().state()));
         }
         return new ManifestLocation(node, authority.folders(), authority.key());
@@ -53,17 +54,21 @@ public record ManifestLocation(NodeSettings node, AuthorityFolders folders, Path
         if (folders.cluster() != null) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "what is wanted here stands in Kubernetes: see and change it by 'kubectl get nodes,communities,fabrics' and 'kubectl apply'; in a lab by 'selvedge lab kubectl -- ...'");
+                    "this fabric reads its desired state from Kubernetes. View it" + " with 'kubectl get nodes,communities,fabrics' and change it" + " with 'kubectl apply'; in a lab, use 'selvedge lab kubectl --" + " ...'");
         }
         return new FolderIntent(folders.intent());
     }
 
-    /** What counts by now, as the authority keeps it. */
+    /**
+     * Returns the effective intent, based on the last valid manifests that the authority saved.
+     */
     EffectiveIntent standing() {
         return new EffectiveIntent(folders.lastGood(), once(HostResolver.ofThisMachine()));
     }
 
-    /** Asks for each name once: that it has another address by now is no part of a change. */
+    /**
+     * Returns a resolver that resolves each host name only once, so that a changed DNS answer does not appear as part of a manifest change.
+     */
     private static HostResolver once(HostResolver resolver) {
         var known = new ConcurrentHashMap<String, List<IpAddress>>();
         return host -> {
@@ -76,7 +81,9 @@ public record ManifestLocation(NodeSettings node, AuthorityFolders folders, Path
         };
     }
 
-    /** The socket on which the node answers. */
+    /**
+     * Returns the path of the node's control socket.
+     */
     public Path socket() {
         return node.socket();
     }
@@ -85,7 +92,9 @@ public record ManifestLocation(NodeSettings node, AuthorityFolders folders, Path
         return new RegistrationsFolder(folders.registrations()).read();
     }
 
-    /** The fabric as the node keeps it on disk. */
+    /**
+     * Returns a snapshot of the fabric, built from the records that the node stores on disk.
+     */
     FabricSnapshot ground(RegistrationsFolder.Reading registered) throws IOException {
         var identity = Identity.load(node.enrolment());
         var held = new ArrayList<>(identity.records());

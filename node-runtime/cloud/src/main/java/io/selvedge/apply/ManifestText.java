@@ -17,10 +17,14 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A manifest as somebody wrote it, of which documents come and go and the others stay. */
+/**
+ * The source text of a manifest file. Supports removing or replacing single objects while preserving the rest of the text.
+ */
 public record ManifestText(String file, String text) {
 
-    /** What is no text is empty. */
+    /**
+     * Returns the text of a file in the snapshot. A file that is not valid UTF-8 is treated as empty.
+     */
     public static ManifestText of(FolderSnapshot.Whole folder, String file) {
         try {
             return new ManifestText(file, folder.text(file));
@@ -37,7 +41,9 @@ public record ManifestText(String file, String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Without the document, or the item of a List, in which a line is. */
+    /**
+     * Returns a copy without the YAML document or List item that contains the given line.
+     */
     public ManifestText without(int line) {
         return without(List.of(line));
     }
@@ -55,7 +61,9 @@ public record ManifestText(String file, String text) {
         return new ManifestText(file, rest);
     }
 
-    /** With another's object in place of the one in which a line is; comments above it stay. */
+    /**
+     * Returns a copy in which the object at {@code line} is replaced by the object at {@code otherLine} of another manifest. Comments above the old object are kept unless the new object has its own.
+     */
     ManifestText with(int line, ManifestText other, int otherLine) {
         var span = ObjectSpan.of(text, line);
         var former = span.read(text);
@@ -67,8 +75,7 @@ public record ManifestText(String file, String text) {
     }
 
     /**
-     * Where its objects begin, or are wrong, by key; an empty one where nobody can tell which it
-     * is.
+     * Returns the line of each object by key: its first line, or the line of the error if the object is invalid. The empty key represents objects that could not be identified.
      */
     SortedMap<String, Integer> lines() {
         var read = read();
@@ -82,13 +89,17 @@ public record ManifestText(String file, String text) {
         return lines().keySet();
     }
 
-    /** Whether it has objects, and each is surely one of these. */
+    /**
+     * Returns whether this manifest has at least one object, and all its objects can be identified and have one of the given keys.
+     */
     boolean hasNoneBut(Set<String> others) {
         var keys = keys();
         return !keys.isEmpty() && !keys.contains("") && others.containsAll(keys);
     }
 
-    /** What all declare and fail to but the objects of these keys. */
+    /**
+     * Returns the declared objects and the keys of the invalid objects, excluding the given keys. Used to verify that an edit left the other objects unchanged.
+     */
     List<Object> saysBut(Set<String> keys) {
         var read = read();
         return Stream.<Object>concat(
@@ -105,7 +116,9 @@ public record ManifestText(String file, String text) {
         return List.of(object.key(), object.content());
     }
 
-    /** Whether it declares exactly this, under its key. */
+    /**
+     * Returns whether this manifest declares the object exactly once and with identical content.
+     */
     boolean says(Declaration object) {
         var same =
                 read().declarations().stream()
@@ -114,12 +127,16 @@ public record ManifestText(String file, String text) {
         return same.size() == 1 && same.getFirst().content().equals(object.content());
     }
 
-    /** A document without the mark that it begins with. */
+    /**
+     * Returns a YAML document without its leading {@code ---} marker.
+     */
     private static String body(String document) {
         return document.replaceFirst("\\A---[ \\t]*\\R?", "");
     }
 
-    /** Those above an object, with empty lines between them. */
+    /**
+     * Returns the comment lines and blank lines at the start of a document.
+     */
     private static String comments(String document) {
         return document.lines()
                 .takeWhile(line -> line.isBlank() || line.startsWith("#"))

@@ -6,27 +6,32 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where an object is in a text: its document, or its item in a List as kubectl prints one. Found by
- * the looks of lines, so whoever cuts there reads the result again.
- *
- * @param to exclusive
- * @param mark what an item begins with, up to its content; empty for a document
+ * The character range of an object in YAML text: either a whole document, or one item of a List as kubectl prints it.
+ * <p>The range is found by matching line patterns, not by parsing, so callers must parse the text again after editing it.
+ * @param to the end offset, exclusive
+ * @param mark the indentation and dash that precede the content of a List item; empty for a document
  */
 record ObjectSpan(int from, int to, String mark) {
-    /** Begins a document, also where it stands in a text over several lines. */
+    /**
+     * Matches the start of a YAML document. Also matches inside a multi-line string.
+     */
     private static final Pattern DOCUMENT = Pattern.compile("(?m)^---(?=\\s|$)");
 
     private static final Pattern ITEMS =
             Pattern.compile("(?m)^items: *(?:#.*)?\\R(?: *(?:#.*)?\\R)*+( *)- ");
 
-    /** Of the object in which a line is, counted from 1. */
+    /**
+     * Returns the span of the object that contains the given 1-based line.
+     */
     static ObjectSpan of(String text, int line) {
         var document = document(text, line);
         var item = document.item(text, offset(text, line));
         return item == null ? document : item;
     }
 
-    /** The same, but a List goes with its only item. */
+    /**
+     * Returns the span to delete in order to remove the object at the given line. If the object is the only item of a List, the span covers the whole List.
+     */
     static ObjectSpan toCut(String text, int line) {
         var document = document(text, line);
         var span = of(text, line);
@@ -47,13 +52,17 @@ record ObjectSpan(int from, int to, String mark) {
         return !mark.isEmpty();
     }
 
-    /** The object as a document. */
+    /**
+     * Returns the text of the object as a standalone document, without List indentation.
+     */
     String read(String text) {
         return text.substring(from + mark.length(), to)
                 .replaceAll("\n {0,%d}".formatted(mark.length()), "\n");
     }
 
-    /** The text with a document in its place. */
+    /**
+     * Returns the text with this span replaced by the given document, indented to match.
+     */
     String write(String text, String document) {
         return text.substring(0, from)
                 + mark

@@ -15,10 +15,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object of an authority's manifests, and what counts of it.
- *
- * @param line where it stands in its file; 0 where the file says it no more
- * @param counts what is wanted; null for nothing of it
+ * An object in the authority's manifests, with its acceptance status and the version that is in effect.
+ * @param line the line of the object in its file, or 0 if the file no longer declares it
+ * @param counts the version in effect, or null if no version of the object was accepted
  */
 public record ObjectStatus(
         String kind,
@@ -27,10 +26,14 @@ public record ObjectStatus(
         int line,
         Standing standing,
         @Nullable Declaration counts) {
-    /** Whether what is written counts. */
+    /**
+     * Indicates whether the authority accepted the object as it is currently written.
+     */
     public enum Standing {
         COUNTS,
-        /** It is wrong now, and what it last was goes on. */
+        /**
+         * The object is currently invalid, and its last valid version stays in effect.
+         */
         AS_BEFORE,
         REFUSED;
 
@@ -40,7 +43,9 @@ public record ObjectStatus(
         }
     }
 
-    /** All of them, by kind and name. */
+    /**
+     * Returns the status of all objects, sorted by kind and name.
+     */
     public static List<ObjectStatus> of(ManifestLocation place) {
         var manifests = place.manifests();
         if (!(manifests.declared() instanceof Declared.Whole whole)) {
@@ -109,17 +114,23 @@ public record ObjectStatus(
         return new ObjectStatus(kind, name, file, otherLine, standing, counts);
     }
 
-    /** Whether somebody who asks for a kind, and perhaps a name, means it. */
+    /**
+     * Returns whether this object has the given kind and, unless {@code name} is null, the given name.
+     */
     public boolean isMeant(String kind, @Nullable String name) {
         return this.kind.equals(Removal.kind(kind)) && (name == null || this.name.equals(name));
     }
 
-    /** What counts, as the fields of a manifest; null for nothing. */
+    /**
+     * Returns the version in effect as manifest fields, or null if no version is in effect.
+     */
     public @Nullable Map<String, Object> manifest() {
         return counts == null ? null : ManifestWriter.write(counts);
     }
 
-    /** Manifests of what counts. */
+    /**
+     * Returns the versions in effect of the given objects as YAML manifests.
+     */
     public static String manifests(List<ObjectStatus> objects) {
         var counting = new ArrayList<Declaration>();
         for (var object : objects) {

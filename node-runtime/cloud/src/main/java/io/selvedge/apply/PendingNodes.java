@@ -12,10 +12,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The nodes that a change concerned and that were not seen to carry it. The same command again
- * changes nothing, and so concerns nobody by itself.
- *
- * @param file a node a line
+ * Persists the names of the nodes that have not yet confirmed a change. Repeating the command makes no new change, so it uses this list to find the nodes to wait for.
+ * @param file the file that stores one node name per line
  */
 record PendingNodes(Path file) {
     private static final int LENGTH_MAX = 4 << 20;
@@ -26,7 +24,9 @@ record PendingNodes(Path file) {
                 : new TreeSet<>();
     }
 
-    /** Of those that were asked, keeps who is behind. */
+    /**
+     * Updates the list: removes the nodes that were checked, then adds those that are still pending.
+     */
     void keep(Collection<String> asked, Collection<String> behind) throws IOException {
         var nodes = nodes();
         nodes.removeAll(asked);

@@ -21,12 +21,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of manifests, held against all that stands as the authority would hold it, before
- * anything is written.
- *
- * @param before the manifests as they are
- * @param now what counts of these
- * @param then what would count
+ * A manifest change that has not been written yet. It is validated against the existing manifests in the same way as the authority would validate it.
+ * @param before the current manifest files
+ * @param now the intent that results from the current manifests
+ * @param then the intent that would result from the change
  */
 public record ProposedChange(
         ManifestLocation place,
@@ -34,15 +32,15 @@ public record ProposedChange(
         FolderChange change,
         IntentResult now,
         IntentResult then) {
-    /** So many errors are told: the first explain the others more often than not. */
+    /**
+     * The maximum number of errors to print. The first errors usually explain the rest.
+     */
     private static final int ERRORS_MAX = 20;
 
     /**
-     * What somebody wants: one of the two.
-     *
-     * @param put a file that is to come, a folder of such, or {@code -}; objects that another file
-     *     has already are replaced there
-     * @param remove a file that is to go, or one object by {@code KIND/NAME}
+     * Proposes to add or to remove manifests. Exactly one of {@code put} and {@code remove} must be non-null.
+     * @param put a file or directory to add, or {@code -} for standard input; objects that another file already declares are replaced in that file
+     * @param remove the name of a file to delete, or one object as {@code KIND/NAME}
      */
     public static ProposedChange of(
             ManifestLocation place, @Nullable Path put, @Nullable String remove)
@@ -54,10 +52,12 @@ public record ProposedChange(
         if (put == null && remove != null) {
             return of(place, before, Removal.of(remove, before));
         }
-        throw new CommandException(ExitCode.USAGE, "name either what is to come or what is to go");
+        throw new CommandException(ExitCode.USAGE, "specify either manifests to apply or something to delete, but not both");
     }
 
-    /** Without the objects that some manifests name, wherever they stand. */
+    /**
+     * Proposes to delete the objects that the given manifests list, from whichever files declare them.
+     */
     public static ProposedChange without(ManifestLocation place, Path manifests)
             throws IOException {
         var named = GivenManifests.alone(manifests);
@@ -81,21 +81,27 @@ public record ProposedChange(
                 standing.look(manifests.name(), manifests.declared(change.over(before))));
     }
 
-    /** Whether there is a node of this name, before or after. */
+    /**
+     * Returns whether a node with this name exists before or after the change.
+     */
     public boolean knows(String node) {
         return Stream.of(now, then)
                 .map(ProposedChange::intent)
                 .anyMatch(intent -> intent != null && intent.nodes().containsKey(node));
     }
 
-    /** Which objects come, change and go, by the files in which they are. */
+    /**
+     * Returns one line per file that lists the objects that the change creates, replaces or deletes.
+     */
     public List<String> edits() {
         var manifests = place.manifests();
         return EditedObjects.said(
                 manifests.declared(before), manifests.declared(change.over(before)));
     }
 
-    /** What somebody may not have meant, though nothing is wrong with it. */
+    /**
+     * Returns warnings about parts of the change that are valid but may be unintended.
+     */
     public List<String> notes() {
         return UnlabelledNodes.said(nodes(now), nodes(then));
     }
@@ -105,34 +111,39 @@ public record ProposedChange(
         return intent == null ? List.of() : intent.nodes().values();
     }
 
-    /** What the change brings: all that is wrong in its files, and elsewhere what was not. */
+    /**
+     * Returns the errors that the change is responsible for: all errors in the files that it touches, and new errors in other files.
+     */
     public List<ManifestError> errors() {
         return then.errors().stream()
                 .filter(error -> change.touches(error.file()) || !now.errors().contains(error))
                 .toList();
     }
 
-    /** What would be wanted; a {@link CommandException} when the change is refused. */
+    /**
+     * Returns the intent that would result from the change.
+     * @throws CommandException if the change is rejected
+     */
     public IntentResult.Loaded wanted() throws IOException {
         var errors = errors();
         if (!errors.isEmpty()) {
             boolean byOthers = errors.stream().noneMatch(error -> change.touches(error.file()));
             throw new CommandException(
                     ExitCode.REFUSED,
-                    "refused, and nothing was changed%s:%s"
+                    "the change was rejected and not applied%s:%s"
                             .formatted(
-                                    byOthers ? ", as other files would then be wrong" : "",
+                                    byOthers ? ", because it would make other files invalid" : "",
                                     lines(errors)));
         }
         return switch (then) {
             case IntentResult.Unreadable(var reason) ->
                     throw new CommandException(
                             ExitCode.REFUSED,
-                            "refused, as all that is wanted would stay: " + reason);
+                            "the change was rejected, because the authority would" + " ignore the resulting manifests: " + reason);
             case IntentResult.Refused(var before) ->
                     throw new CommandException(
                             ExitCode.REFUSED,
-                            "nothing counts before these are mended, too:" + lines(before));
+                            "the change cannot take effect until these existing" + " errors are fixed:" + lines(before));
             case IntentResult.Loaded loaded -> loaded;
         };
     }
@@ -148,7 +159,10 @@ public record ProposedChange(
                 : lines + "\n  and %d more".formatted(errors.size() - ERRORS_MAX);
     }
 
-    /** What the change would do; a {@link CommandException} when it is refused. */
+    /**
+     * Computes the effect of the change on the fabric with a dry run.
+     * @throws CommandException if the change is rejected
+     */
     public Forecast forecast() throws IOException {
         var wanted = wanted().intent();
         var registered = place.registered();
@@ -156,7 +170,7 @@ public record ProposedChange(
         if (!wanted.fabric().cluster().equals(ground.cluster())) {
             throw new CommandException(
                     ExitCode.REFUSED,
-                    "the Fabric would be named %s, but this authority publishes for %s: name it so again"
+                    ("the change would rename the Fabric to %s, but this authority" + " belongs to fabric %s; restore the original name")
                             .formatted(wanted.fabric().cluster(), ground.cluster()));
         }
         var before = intent(now);
@@ -171,7 +185,9 @@ public record ProposedChange(
         return reading instanceof IntentResult.Loaded(var intent, _, _) ? intent : null;
     }
 
-    /** Whether a sentence of the authority is about a file that came. */
+    /**
+     * Returns whether a problem that the authority reports refers to a file that this change wrote.
+     */
     boolean isBlamed(String problem) {
         return change.put().keySet().stream().anyMatch(file -> problem.startsWith(file + ":"));
     }

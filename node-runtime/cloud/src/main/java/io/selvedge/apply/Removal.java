@@ -17,13 +17,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds what has to become of manifests so that something is gone from them. An object that shares
- * its file is cut out with its document, when that leaves all others word for word.
+ * Computes the file changes that delete a manifest file or single objects. An object that shares a file with others is cut out of the text, provided that the other objects stay unchanged.
  */
 final class Removal {
     private Removal() {}
 
-    /** The kind that somebody means, one or many; null when there is none of that name. */
+    /**
+     * Returns the canonical name of a kind that the user typed in singular or plural form, or null if the kind is unknown.
+     */
     static @Nullable String kind(String said) {
         var one = said.toLowerCase(Locale.ROOT).replaceFirst("ies$", "y").replaceFirst("s$", "");
         return Stream.of(IntentKind.values())
@@ -44,19 +45,22 @@ final class Removal {
         if (!whole.files().containsKey(file) && !whole.tooLong().contains(file)) {
             throw new CommandException(
                     ExitCode.NOT_FOUND,
-                    "the authority reads no file %s, but %s; one object of a file goes as KIND/NAME"
+                    ("manifest file %s not found; the existing files are: %s. To" + " delete a single object, use KIND/NAME")
                             .formatted(file, String.join(", ", whole.files().keySet())));
         }
         return FolderChange.removing(file);
     }
 
-    /** Of all objects that some manifests name; what else these say of them does not count. */
+    /**
+     * Returns the change that deletes all objects listed in the given manifests. Only the kinds and names of the objects matter.
+     */
     static FolderChange ofAll(FolderSnapshot.Whole named, FolderSnapshot folder) {
         var keys = new TreeSet<String>();
         for (var file : named.files().keySet()) {
             var text = ManifestText.of(named, file);
             for (var wrong : text.read().rejections()) {
-                // Others have kinds of our names: a Service of Knative is none of these.
+                // Other API groups use the same kind names: a Knative Service must not delete a
+                // Kubernetes Service.
                 if (wrong.key().isEmpty() || wrong.error().field().endsWith("apiVersion")) {
                     throw new CommandException(
                             ExitCode.REFUSED, "nothing was deleted: " + wrong.error());
@@ -66,7 +70,7 @@ final class Removal {
         }
         if (keys.isEmpty()) {
             throw new CommandException(
-                    ExitCode.NOT_FOUND, "these manifests name no object; see: selvedge get");
+                    ExitCode.NOT_FOUND, "the given manifests contain no objects; to list the existing" + " objects, run: selvedge get");
         }
         var change = ofObjects(keys, whole(folder));
         var after = whole(change.over(folder));
@@ -75,7 +79,7 @@ final class Removal {
                 if (keys.contains(key)) {
                     throw new CommandException(
                             ExitCode.REFUSED,
-                            "nothing was deleted: the %s is declared once more, in %s; take that out first"
+                            ("nothing was deleted: %s is declared a second time in" + " %s; remove the duplicate first")
                                     .formatted(key, file));
                 }
             }
@@ -91,7 +95,9 @@ final class Removal {
         };
     }
 
-    /** Of two of one name, the first goes. */
+    /**
+     * Returns the change that deletes the objects with the given keys. If an object is declared twice, only the first declaration is deleted.
+     */
     private static FolderChange ofObjects(Set<String> keys, FolderSnapshot.Whole folder) {
         var left = new TreeSet<>(keys);
         var put = new TreeMap<String, byte[]>();
@@ -113,7 +119,7 @@ final class Removal {
         if (!left.isEmpty()) {
             throw new CommandException(
                     ExitCode.NOT_FOUND,
-                    "no file declares the %s; see: selvedge get".formatted(left.first()));
+                    ("%s not found in any manifest; to list the existing objects," + " run: selvedge get").formatted(left.first()));
         }
         return new FolderChange(put, removed);
     }
@@ -125,7 +131,7 @@ final class Removal {
         if (!rest.saysBut(keys).equals(text.saysBut(keys))) {
             throw new CommandException(
                     ExitCode.REFUSED,
-                    "%s shares its document with others: take it out of %s, line %d, and apply that"
+                    ("cannot delete %s automatically, because it shares a YAML" + " document with other objects; remove it from %s at line %d and" + " apply that file")
                             .formatted(
                                     lines.firstKey(), text.file(), lines.firstEntry().getValue()));
         }

@@ -14,14 +14,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Has an object that comes take the place of the one of its name, in whatever file that stands: who
- * got it, edited it and applies it need not know where. All else of both files stays.
+ * Rewrites a manifest change so that each applied object replaces the existing object with the same kind and name, in whichever file declares it. Users can therefore get, edit and apply an object without knowing its file. The rest of both files is preserved.
  */
 final class Replacement {
     private final FolderSnapshot.Whole folder;
     private final TreeMap<String, byte[]> put;
 
-    /** In which file that stays an object is, by its key. */
+    /**
+     * The file that declares each object, by object key. Covers only the files that the change does not touch.
+     */
     private final Map<String, String> standing = new TreeMap<>();
 
     private final Map<String, Object> contents = new TreeMap<>();
@@ -57,7 +58,8 @@ final class Replacement {
         for (var object : read.declarations().reversed()) {
             var place = standing.get(object.key());
             if (place != null) {
-                // Of the thousand that kubectl lists, few say anything new.
+                // Skip unchanged List items: kubectl may list thousands of objects, and few of them
+                // differ.
                 if (!moved.add(object.key())
                         || !read.rejections().isEmpty()
                         || !ObjectSpan.of(text.text(), object.place().line()).isItem()
@@ -71,13 +73,13 @@ final class Replacement {
             return;
         }
         if (lines.size() == read.declarations().size() + read.rejections().size()) {
-            put.remove(file); // and a file of that name stays as it is
+            put.remove(file); // an existing file with this name stays unchanged
         } else {
             var rest = text.without(lines);
             if (!rest.saysBut(Set.of()).equals(text.saysBut(moved))) {
                 throw new CommandException(
                         ExitCode.REFUSED,
-                        "%s stands in %s already, and shares a document with new objects in %s: apply these by themselves"
+                        ("%s is already declared in %s, and it shares a YAML" + " document with new objects in %s; apply the new objects" + " separately")
                                 .formatted(moved.first(), standing.get(moved.first()), file));
             }
             put.put(file, rest.bytes());
@@ -91,7 +93,7 @@ final class Replacement {
         if (!after.says(object) || !after.saysBut(key).equals(before.saysBut(key))) {
             throw new CommandException(
                     ExitCode.REFUSED,
-                    "%s stands at %s:%d already, and shares a document there or in %s: change it there, and apply that file"
+                    ("cannot replace %s at %s:%d, because it shares a YAML document" + " with other objects there or in %s; edit the existing file and" + " apply it")
                             .formatted(object.title(), before.file(), line, from.file()));
         }
         put.put(before.file(), after.bytes());

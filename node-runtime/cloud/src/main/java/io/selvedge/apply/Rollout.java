@@ -20,13 +20,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts a change among the manifests of an authority, and waits until it wants that and all nodes
- * concerned carry it. What the authority refuses is taken back.
+ * Writes a change to the authority's manifests, and waits until the authority has accepted it and all affected nodes have applied it. Rolls the change back if the authority rejects it.
  */
 public final class Rollout {
     private static final Duration LOOK = Duration.ofMillis(500);
 
-    /** So many looks in a row have to find all well: the first may have come before the news. */
+    /**
+     * The number of consecutive polls that must find all nodes up to date. The first poll may run before the nodes have received the change.
+     */
     private static final int LOOKS = 2;
 
     private static final int NAMED_MAX = 10;
@@ -38,8 +39,9 @@ public final class Rollout {
     private String said = "";
 
     /**
-     * @param patience zero waits for nobody
-     * @param progress told whom it waits for, whenever that changes
+     * Creates a rollout.
+     * @param patience the longest time to wait; zero means do not wait
+     * @param progress receives a line whenever the progress changes
      */
     public Rollout(RolloutObserver onlooker, Duration patience, PrintWriter progress) {
         this(onlooker, patience, progress, LOOK);
@@ -53,10 +55,9 @@ public final class Rollout {
     }
 
     /**
-     * What came of it.
-     *
-     * @param change names what is wanted since
-     * @param problems what the authority finds wrong since
+     * The result of a rollout.
+     * @param change the ID of the new desired state
+     * @param problems the new problems that the authority reports after the change
      */
     public record Outcome(String change, String says, List<String> problems) {
         public Outcome {
@@ -64,7 +65,10 @@ public final class Rollout {
         }
     }
 
-    /** Does it; a {@link CommandException} says who refuses it, or lags behind. */
+    /**
+     * Writes the change and blocks until the affected nodes have applied it.
+     * @throws CommandException if the change is rejected or the timeout expires
+     */
     public Outcome make(ProposedChange draft) throws IOException, InterruptedException {
         var wanted = IntentHash.of(draft.wanted().good());
 
@@ -83,7 +87,7 @@ public final class Rollout {
         draft.make();
         if (!patience.isPositive()) {
             return new Outcome(
-                    wanted, "the manifests are in place, and nobody was waited for", List.of());
+                    wanted, "the manifests were written; did not wait for nodes to apply them", List.of());
         }
         long deadline = System.nanoTime() + patience.toNanos();
         List<String> problems;
@@ -100,15 +104,17 @@ public final class Rollout {
         return new Outcome(
                 wanted,
                 forecast.sums()
-                        + (nodes == 0 ? "" : "; all %d nodes concerned carry it".formatted(nodes)),
+                        + (nodes == 0 ? "" : "; applied on all %d affected nodes".formatted(nodes)),
                 problems);
     }
 
-    /** Gives what the authority finds wrong that it did not before. */
+    /**
+     * Waits until the authority has accepted the change, and returns the problems that it did not report before.
+     */
     private List<String> awaitAuthority(
             ProposedChange draft, String wanted, Set<String> known, long deadline)
             throws IOException, InterruptedException {
-        progress("waiting for the authority to take it");
+        progress("waiting for the authority to accept the change");
         while (true) {
             var status = ask(onlooker::status);
             var news = new ArrayList<>(status.texts("problems"));
@@ -120,13 +126,12 @@ public final class Rollout {
                 draft.undo();
                 throw new CommandException(
                         ExitCode.REFUSED,
-                        "the authority refuses this, and it was taken back: "
-                                + String.join("; ", news));
+                        "the authority rejected the change, so it was rolled back: " + String.join("; ", news));
             }
             if (System.nanoTime() > deadline) {
                 throw new CommandException(
                         ExitCode.FAILED,
-                        "the manifests are in place, but the authority does not go by them after %d s%s; see: selvedge status"
+                        ("the manifests were written, but the authority has not" + " accepted them after %d s%s; for details, run: selvedge" + " status")
                                 .formatted(
                                         patience.toSeconds(),
                                         news.isEmpty() ? "" : ": " + String.join("; ", news)));
@@ -148,13 +153,13 @@ public final class Rollout {
             }
             if (!behind.isEmpty()) {
                 var done =
-                        "%d of %d nodes carry it"
+                        "%d of %d nodes have applied the change"
                                 .formatted(concerned.size() - behind.size(), concerned.size());
                 if (System.nanoTime() > deadline) {
                     awaited.keep(concerned, behind.keySet());
                     throw new CommandException(
                             ExitCode.FAILED,
-                            "the authority wants it, but after %d s only %s; behind are %s; see: selvedge convergence %s"
+                            ("the authority accepted the change, but after %d s only" + " %s; pending: %s; for details, run: selvedge" + " convergence %s")
                                     .formatted(
                                             patience.toSeconds(),
                                             done,
@@ -167,24 +172,28 @@ public final class Rollout {
         }
     }
 
-    /** Who does not carry what is believed, and why. */
+    /**
+     * Returns the affected nodes that are out of date or unhealthy, each with the reason.
+     */
     private static SortedMap<String, String> behind(SortedSet<String> concerned, JsonView checks) {
         var behind = new TreeMap<String, String>();
-        concerned.forEach(node -> behind.put(node, "nobody tells"));
+        concerned.forEach(node -> behind.put(node, "no status reported"));
         for (var node : checks.objects("nodes")) {
             behind.computeIfPresent(node.text("node"), (_, _) -> fault(node));
         }
         return behind;
     }
 
-    /** Null when there is none. */
+    /**
+     * Returns the reason why a node is not ready, or null if it is up to date and healthy.
+     */
     private static @Nullable String fault(JsonView node) {
         var problem = node.text("problem");
         if (!problem.isEmpty()) {
             return problem;
         }
         if (!node.text("current").equals("true")) {
-            return "has yet to do it";
+            return "not applied yet";
         }
         return node.text("health").equals("carries") ? null : node.text("health");
     }
@@ -202,11 +211,16 @@ public final class Rollout {
         return more > 0 ? "%s and %d more".formatted(names, more) : names;
     }
 
+/**
+     * A query to the cloud node.
+     */
     private interface Question {
         JsonView ask() throws IOException;
     }
 
-    /** Whoever does not answer now may be busy with the change. */
+    /**
+     * Runs a query and returns an empty response if it fails, because the node may just be busy applying the change.
+     */
     private static JsonView ask(Question question) {
         try {
             return question.ask();

@@ -8,15 +8,23 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 
-/** Who tells how a change fares: the cloud node whose authority reads the manifests. */
+/**
+ * Reports the progress of a rollout, as seen by the cloud node that reads the manifests.
+ */
 public interface RolloutObserver {
-    /** What is wanted and what is wrong with it, as {@code /v1/status} has it. */
+    /**
+     * Returns the response of {@code /v1/status}, which includes the ID of the desired state and its problems.
+     */
     JsonView status() throws IOException;
 
-    /** How all nodes fare, as the question {@code checks} has it. */
+    /**
+     * Returns the health of all nodes, as reported by the {@code checks} query.
+     */
     JsonView checks() throws IOException;
 
-    /** One that answers on its socket. */
+    /**
+     * Returns an observer that queries a cloud node through its Unix socket.
+     */
     static RolloutObserver on(Path socket) {
         return new RolloutObserver() {
             @Override

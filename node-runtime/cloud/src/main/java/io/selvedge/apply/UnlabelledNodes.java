@@ -10,13 +10,17 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Nodes of the cloud because no label says otherwise, as Kubernetes' own are: perhaps in error. */
+/**
+ * Warns about nodes that have no edge or connector label. Such nodes are treated as cloud nodes, like ordinary Kubernetes nodes, which may be unintended.
+ */
 final class UnlabelledNodes {
     private static final int NAMED_MAX = 10;
 
     private UnlabelledNodes() {}
 
-    /** A sentence that names those which come; none where none does. */
+    /**
+     * Returns a warning that lists the unlabeled nodes that a change adds, or an empty list if there are none.
+     */
     static List<String> said(Collection<NodeIntent> before, Collection<NodeIntent> then) {
         var names = names(then);
         names.removeAll(names(before));
@@ -26,7 +30,7 @@ final class UnlabelledNodes {
         var listed = String.join(", ", names.stream().limit(NAMED_MAX).toList());
         int more = names.size() - NAMED_MAX;
         return List.of(
-                "cloud nodes, as they have no label %s: %s%s"
+                "these nodes have no %s label and are treated as cloud nodes: %s%s"
                         .formatted(
                                 NodeManifest.EDGE,
                                 listed,

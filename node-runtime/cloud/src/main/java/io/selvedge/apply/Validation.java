@@ -16,14 +16,15 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * What is wrong with manifests.
- *
- * @param errors by file and line
- * @param good what holds when there are none
- * @param notes what somebody may not have meant
+ * The result of validating manifests.
+ * @param errors the errors, sorted by file and line
+ * @param good the message to show if there are no errors
+ * @param notes warnings about content that is valid but may be unintended
  */
 public record Validation(List<String> errors, String good, List<String> notes) {
-    /** Stands for any that the authority's machine will find: it resolves host names itself. */
+    /**
+     * A placeholder address for all host names, because only the authority's host resolves them.
+     */
     private static final IpAddress SOME = IpAddress.parse("203.0.113.1");
 
     public Validation {
@@ -32,14 +33,13 @@ public record Validation(List<String> errors, String good, List<String> notes) {
     }
 
     /**
-     * Manifests by themselves, wherever they are. Whether they fit together is judged where there
-     * is a Fabric among them.
+     * Validates manifests on their own, without an authority. Consistency between objects is checked only if the manifests include a Fabric.
      */
     public static Validation alone(Path path) throws IOException {
 
         var files = GivenManifests.alone(path);
         if (!(new FolderIntent(path).declared(files) instanceof Declared.Whole whole)) {
-            throw new IllegalStateException("what was read is there");
+            throw new IllegalStateException("manifests that were already read cannot be unreadable");
         }
         var nodes =
                 whole.declarations().stream()
@@ -59,21 +59,25 @@ public record Validation(List<String> errors, String good, List<String> notes) {
         var reading = EffectiveIntent.assembleWithoutFallback(name, whole, _ -> List.of(SOME));
         return new Validation(
                 says(reading.errors()),
-                GivenManifests.name(path) + " is a fabric, and good",
+                GivenManifests.name(path) + " is a valid fabric configuration",
                 notes);
     }
 
-    /** A change, as the authority would take it. */
+    /**
+     * Validates a proposed change in the same way as the authority would.
+     */
     public static Validation of(ProposedChange draft) {
-        return new Validation(says(draft.errors()), "the authority would take it", draft.notes());
+        return new Validation(says(draft.errors()), "the change is valid; the authority would accept it", draft.notes());
     }
 
-    /** What an authority reads now. */
+    /**
+     * Validates the manifests that the authority currently reads.
+     */
     public static Validation of(ManifestLocation place) {
         var draft = ProposedChange.of(place, FolderChange.NONE);
         return new Validation(
                 says(draft.now().errors()),
-                "all of %s counts".formatted(place.folders().intent()),
+                "all manifests in %s are valid".formatted(place.folders().intent()),
                 List.of());
     }
 

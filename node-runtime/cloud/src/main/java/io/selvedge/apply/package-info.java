@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * From a change that somebody wants in an authority's manifests to nodes that carry it: judged
- * before anything is written ({@link io.selvedge.apply.ProposedChange}), put in place and waited
- * for ({@link io.selvedge.apply.Rollout}).
+ * Applies changes to the authority's manifests. {@link io.selvedge.apply.ProposedChange} validates a change before anything is written. {@link io.selvedge.apply.Rollout} writes the change and waits until the nodes have applied it.
  */
 @NullMarked
 package io.selvedge.apply;

@@ -10,8 +10,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names changes (R6): one of manifests by what they want, as {@code apply} does; one of keys alone,
- * a joining or a revocation, by the change that it follows. Owned by one thread.
+ * Assigns IDs to changes of the desired state. A manifest change is identified by the hash of the manifests, as in {@code selvedge apply}. A change of node keys only, such as a join or a revocation, gets an ID derived from the previous ID. Not thread-safe.
  */
 final class ChangeIds {
     private @Nullable String wanted;

@@ -51,8 +51,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A cloud node's part of the authority: the journal, the entities that live here, and on the node
- * that has folders what feeds them. Only cloud nodes load this class.
+ * Runs a cloud node's share of the authority: the journal and the entities that are hosted on this node. On the node that reads the manifests, it also runs the {@link IntentController}. Only cloud nodes load this class.
  */
 public final class CloudAuthority implements NodeAuthority {
     private static final Logger LOG = LoggerFactory.getLogger(CloudAuthority.class);
@@ -78,11 +77,10 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     /**
-     * What it starts from.
-     *
-     * @param cloudNodes the names of all cloud nodes, this one's too
-     * @param key the file of the authority's record key, readable by its owner alone
-     * @param folders null on nodes that have none
+     * The parameters for opening an authority.
+     * @param cloudNodes the names of all cloud nodes, including this one
+     * @param key the file with the authority's record signing key, which only its owner may be able to read
+     * @param folders the authority's directories, or null if this node does not read manifests
      */
     public record Parts(
             String cluster,
@@ -93,7 +91,9 @@ public final class CloudAuthority implements NodeAuthority {
             Api api,
             @Nullable AuthorityFolders folders,
             CloudPeers peers) {
-        /** Of the one cloud node of a fabric. */
+        /**
+         * Creates the parameters for a fabric with a single cloud node.
+         */
         public Parts(
                 String cluster,
                 String node,
@@ -114,12 +114,11 @@ public final class CloudAuthority implements NodeAuthority {
     }
 
     /**
-     * Where this node answers about what was decided.
-     *
-     * @param mayAsk whether the holder of a certificate of the fabric's CA may; on many threads
-     * @param seen when nodes last answered this one, by name; on many threads
-     * @param inquiry as {@link AuditApi} has it
-     * @param wishes told of what is wanted, which an inquiry may be about
+     * The listen address and callbacks of this node's HTTPS API.
+     * @param mayAsk authorizes a client certificate issued by the fabric's CA; must be thread-safe
+     * @param seen supplies the time of each node's last response to this node, by node name; must be thread-safe
+     * @param inquiry handles diagnostic queries, as described in {@link AuditApi}
+     * @param wishes is notified of changes to the desired state, which diagnostic queries may refer to
      */
     public record Api(
             IpAddress address,
@@ -131,11 +130,10 @@ public final class CloudAuthority implements NodeAuthority {
             Wishes wishes) {}
 
     /**
-     * Opens the journal; waits for the database, at most about ten seconds.
-     *
-     * @param held what this node's fabric plane holds of the authority's
-     * @param publish told what the entities here publish; must not wait
-     * @throws IOException when this cannot be, saying what to do; it may be possible later
+     * Opens the journal and starts the authority. Waits up to about ten seconds for the database.
+     * @param held looks up the authority's records in the local node agent
+     * @param publish receives the records that local entities publish; must not block
+     * @throws IOException if the authority cannot start; the message suggests a fix, and a later attempt may succeed
      */
     public static CloudAuthority open(
             Parts parts, RecordLookup held, Consumer<List<SignedRecord>> publish)
@@ -143,7 +141,9 @@ public final class CloudAuthority implements NodeAuthority {
         return open(parts, held, publish, ObjectListener.NOBODY);
     }
 
-    /** The same, with one who hears of the objects of a Kubernetes cluster that is asked. */
+    /**
+     * Opens the authority like the other overload, and also passes the watched Kubernetes objects to a listener.
+     */
     public static CloudAuthority open(
             Parts parts,
             RecordLookup held,
@@ -152,7 +152,7 @@ public final class CloudAuthority implements NodeAuthority {
             throws IOException {
         var signer =
                 RecordKeyFile.read(
-                        parts.key(), "every cloud node needs the authority's record key there");
+                        parts.key(), "copy the authority's signing key to this path on every cloud node");
         var cores = new EntityCores(parts.cluster(), signer);
         var claim = new JournalModeCheck(parts.cluster(), parts.node(), parts.cloudNodes());
         var api = parts.api();
@@ -202,7 +202,9 @@ public final class CloudAuthority implements NodeAuthority {
         }
     }
 
-    /** Where other cloud nodes ask this one: for what was decided, and for its cluster. */
+    /**
+     * Creates the component that serves the audit API and the Akka cluster bootstrap endpoint.
+     */
     private static ClusterComponent doors(
             Parts parts, CurrentTls tls, AuditApi audit, Journal journal) {
         var api = parts.api();
@@ -216,7 +218,9 @@ public final class CloudAuthority implements NodeAuthority {
                 .and(bootstrap);
     }
 
-    /** Who reads what a cluster wants writes there how it fares. */
+    /**
+     * Starts the writer of Kubernetes status fields if the desired state comes from Kubernetes. Returns null otherwise.
+     */
     private static @Nullable KubernetesStatus status(AuthorityFolders folders, Api api) {
         var cluster = folders.cluster();
         return cluster == null
@@ -232,8 +236,8 @@ public final class CloudAuthority implements NodeAuthority {
     @Override
     public ReportSink reports() {
         var sink = new EntitySink(entities, InstantSource.system());
-        // Tunnels may wait for what entities say as they start, and nothing for reports, which come
-        // again.
+        // Reject reports during startup: tunnels may be waiting for the entities' first records,
+        // whereas nodes resend their reports.
         return (node, message) ->
                 feed != null && feed.isBeginning()
                         ? CompletableFuture.failedFuture(
@@ -261,22 +265,30 @@ public final class CloudAuthority implements NodeAuthority {
         return feed == null ? List.of() : feed.problems();
     }
 
-    /** What counts of the manifests now; null before they were read, and where none are. */
+    /**
+     * Returns the intent in effect, or null if the manifests have not been read yet or this node does not read them.
+     */
     public @Nullable Intent wanted() {
         return feed == null ? null : feed.intent();
     }
 
-    /** Whether it is this cloud node that writes into Kubernetes now. */
+    /**
+     * Returns whether this cloud node is currently the one that writes status to Kubernetes.
+     */
     public boolean isOnDuty() {
         return feed != null && feed.isOnDuty();
     }
 
-    /** As {@link Journal#closedFile}. */
+    /**
+     * Delegates to {@link Journal#closedFile}.
+     */
     public @Nullable Path closedFile() {
         return journal.closedFile();
     }
 
-    /** Runs something beside it, in a thread that is interrupted when this closes. */
+    /**
+     * Runs a background task on a virtual thread, which is interrupted when the authority closes.
+     */
     public void runs(String name, Runnable chore) {
         chores.add(Thread.ofVirtual().name(name).start(chore));
     }
@@ -290,7 +302,7 @@ public final class CloudAuthority implements NodeAuthority {
         try {
             journal.close();
         } catch (JournalException left) {
-            LOG.atDebug().setCause(left).log("the journal was left uncleanly");
+            LOG.atDebug().setCause(left).log("failed to close the journal cleanly");
         }
     }
 }

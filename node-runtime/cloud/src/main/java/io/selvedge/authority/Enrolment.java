@@ -36,24 +36,32 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * One step of the authority without a running node, so that nodes have records before any of them
- * starts. An authority that later runs over the same folders publishes nothing anew.
+ * Runs the authority once, offline, so that nodes have their records before any node starts. An authority that later starts with the same directories has nothing new to publish.
  */
 public final class Enrolment {
-    /** Its name among those who use the journal. */
+    /**
+     * The name under which offline enrollment registers as a user of the journal.
+     */
     private static final String ENROLLER = "enrolment";
 
     private Enrolment() {}
 
+/**
+     * The result of an offline enrollment run.
+     */
     public sealed interface Result {
-        /** All that is published now, in this step or before. */
+        /**
+         * A successful run, with all records published in this run or earlier.
+         */
         record Enrolled(List<SignedRecord> published, List<String> problems) implements Result {
             public Enrolled {
                 published = List.copyOf(published);
                 problems = List.copyOf(problems);
             }
 
-            /** What every node with a grant has been granted. */
+            /**
+             * Returns the node grants among the published records.
+             */
             public List<NodeGrant> grants() {
                 return SignedRecords.payloads(published, NodeGrant.class);
             }
@@ -65,10 +73,9 @@ public final class Enrolment {
     }
 
     /**
-     * Decides once.
-     *
-     * @param journal that of the cloud node; nobody else may use it now
-     * @param localRoutes keep the fabric's own prefix away from what is in use
+     * Reconciles the journal with the manifests and node registrations once.
+     * @param journal the journal of the cloud node; no other process may be using it
+     * @param localRoutes the prefixes already in use, which the fabric CIDR must not overlap
      */
     public static Result run(
             AuthorityFolders folders, JournalSettings journal, SortedSet<Cidr> localRoutes)
@@ -109,13 +116,12 @@ public final class Enrolment {
             throw new IOException(refused.getMessage(), refused);
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while enrolling; do it again", stopped);
+            throw new IOException("enrollment was interrupted; run the command again", stopped);
         }
     }
 
     /**
-     * What a node starts from: whom to trust, the settings, its own grant and those of the
-     * connectors and cloud nodes.
+     * Selects the records that a node needs for its first start: the trust bundle, the fabric settings, its own grant, and the grants of connectors and cloud nodes.
      */
     public static List<SignedRecord> recordsFor(String node, Collection<SignedRecord> published) {
         var connectors = new TreeSet<Subject>();

@@ -14,9 +14,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The sink that lasts: the node's entity takes its reports, and its journal is their end. That they
- * are the node's, the gateway has proven by the key of the grant that it believes, which may be a
- * site authority's; the entity takes each number once, whatever the key.
+ * A durable {@link ReportSink} that forwards each node's reports to that node's entity, which stores them in the journal.
+ * <p>The gateway has already authenticated the reports with the key in the node's trusted grant, which a site authority may have issued. The entity accepts each sequence number once, regardless of the key.
  */
 public record EntitySink(Entities entities, InstantSource wall) implements ReportSink {
     @Override
@@ -27,6 +26,6 @@ public record EntitySink(Entities entities, InstantSource wall) implements Repor
                     case ReportMessage.Batch batch -> new NodeCommand.Take(batch, wall.instant());
                 };
         return entities.send(new CommandEnvelope(node.toString(), command))
-                .thenApply(outcome -> Objects.requireNonNull(outcome.receipt(), "a Node answers"));
+                .thenApply(outcome -> Objects.requireNonNull(outcome.receipt(), "the Node entity returned no receipt"));
     }
 }

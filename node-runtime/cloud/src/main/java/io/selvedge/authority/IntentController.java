@@ -45,22 +45,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the entities what manifests, or a Kubernetes cluster, and the folder of registrations want:
- * whenever these change, and every minute, so that what was lost on the way is said again, and host
- * names are resolved anew. Before, it reads back what the fabric holds of the authority's. A thread
- * of its own does it, and may wait as long as it likes.
+ * Reconciles the authority's entities with the desired state, which comes from the manifests or a Kubernetes cluster and from the node registrations.
+ * <p>Runs whenever an input changes, and every minute in order to resend lost commands and resolve host names again. Runs a {@link JournalLossCheck} first. The work is done on a dedicated thread, which may block.
  */
 final class IntentController implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IntentController.class);
     private static final Duration BEAT = Duration.ofMinutes(1);
 
-    /** For so long at most all else waits for the first grants: a starved machine takes minutes. */
+    /**
+     * The longest time that other work is deferred while the first grants are issued. An overloaded host can take minutes.
+     */
     private static final Duration BEGINNING = Duration.ofMinutes(3);
 
-    /** Short, as whoever gets no answer has waited for it already, and others wait for this. */
+    /**
+     * The delay before a retry. It is short, because a failed attempt has already waited for a timeout and other work depends on this controller.
+     */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
-    /** So many are told: a large file may be wrong throughout. */
+    /**
+     * The maximum number of manifest errors to report, because a large file may have errors on every line.
+     */
     private static final int ERRORS_MAX = 100;
 
     private final EntityCores cores;
@@ -82,7 +86,9 @@ final class IntentController implements AutoCloseable {
     private final long started = System.nanoTime();
     private ReservedCidrs others = new ReservedCidrs(LastGood.NOTHING);
 
-    /** Tells the status what was read last: once entities have had their word on it. */
+    /**
+     * Passes the latest manifests to the Kubernetes status writer. Runs after the entities have processed them.
+     */
     private Runnable show = () -> {};
 
     private volatile @Nullable Intent intent;
@@ -96,12 +102,11 @@ final class IntentController implements AutoCloseable {
     private volatile @Nullable String fulfilled;
 
     /**
-     * How what is wanted fares.
-     *
-     * @param coming the change that the entities are being told, by {@link ChangeIds}; null before
-     * @param done the one that they were told last, all of it; null before
-     * @param wanted the {@link EffectiveIntent#id} of its manifests
-     * @param problems sentences on all that is wrong now
+     * The progress of reconciling the desired state.
+     * @param coming the ID, from {@link ChangeIds}, of the change that is being sent to the entities; null before the first change
+     * @param done the ID of the last change that was sent completely; null before the first change
+     * @param wanted the {@link EffectiveIntent#id} of the manifests of that completed change
+     * @param problems the messages for all current problems
      */
     record Told(
             @Nullable String coming,
@@ -146,10 +151,9 @@ final class IntentController implements AutoCloseable {
     }
 
     /**
-     * Starts.
-     *
-     * @param status ends with this; null where no cluster is asked
-     * @param listener told whenever that changes; must not wait
+     * Starts a controller.
+     * @param status the Kubernetes status writer, which is closed with the controller; null if the desired state does not come from Kubernetes
+     * @param listener is notified whenever the progress changes; must not block
      */
     static IntentController start(
             AuthorityFolders folders,
@@ -187,7 +191,9 @@ final class IntentController implements AutoCloseable {
         }
     }
 
-    /** Whether what is wanted is being read and told for the first time, and not for long yet. */
+    /**
+     * Returns whether the first reconciliation is still running and the startup grace period has not expired.
+     */
     boolean isBeginning() {
         return !begun && running() < BEGINNING.toNanos();
     }
@@ -200,12 +206,16 @@ final class IntentController implements AutoCloseable {
         return intent;
     }
 
-    /** Hears what the entities of this node publish. */
+    /**
+     * Receives the records that the entities on this node publish.
+     */
     void published(List<SignedRecord> records) {
         readBack.published(records);
     }
 
-    /** Why somebody who was registered, or is to be, is no node now; empty for others. */
+    /**
+     * Explains why a declared or revoked node is not a member of the fabric. Returns empty for all other names.
+     */
     Optional<String> absent(String node) {
         var registered = keys;
         if (registered == null || registered.byNode().containsKey(node)) {
@@ -213,14 +223,14 @@ final class IntentController implements AutoCloseable {
         }
         if (registered.revoked().contains(node)) {
             return Optional.of(
-                    "the keys of %s were revoked: 'selvedge invite %1$s' lets a machine join in its place"
+                    ("the keys of %s were revoked; run 'selvedge invite %1$s' to let" + " a replacement host join")
                             .formatted(node));
         }
         return declared instanceof Declared.Whole whole
                         && whole.declarations().stream()
                                 .anyMatch(each -> each.key().equals(Declaration.key("Node", node)))
                 ? Optional.of(
-                        "%s is wanted, and no machine has joined as it yet: 'selvedge invite %1$s'"
+                        ("%s is declared in the manifests, but no host has joined" + " under that name yet; run 'selvedge invite %1$s'")
                                 .formatted(node))
                 : Optional.empty();
     }
@@ -239,7 +249,7 @@ final class IntentController implements AutoCloseable {
                 }
                 try {
                     boolean read = declared != null && keys != null;
-                    feed();
+                    reconcile();
                     if (read) {
                         begun = true;
                     }
@@ -255,7 +265,7 @@ final class IntentController implements AutoCloseable {
                         | OutOfMemoryError e) {
                     if (!unanswered.equals(e.toString())) {
                         unanswered = e.toString();
-                        LOG.info("the authority does not answer yet: {}", unanswered);
+                        LOG.info("failed to reconcile the desired state, retrying: {}", unanswered);
                     }
                     readBack.doubt();
                     wait = PAUSE;
@@ -267,7 +277,7 @@ final class IntentController implements AutoCloseable {
         }
     }
 
-    private void feed()
+    private void reconcile()
             throws IntentReconciler.Unanswered,
                     InterruptedException,
                     ExecutionException,
@@ -286,14 +296,14 @@ final class IntentController implements AutoCloseable {
         }
         if (!wanted.fabric().cluster().equals(cores.cluster())) {
             refused.add(
-                    "the Fabric is named %s, but this authority publishes for %s; name it so again, or enrol a new fabric"
+                    ("the Fabric is named %s, but this authority belongs to fabric" + " %s; restore the original name, or enroll a new fabric")
                             .formatted(wanted.fabric().cluster(), cores.cluster()));
             tell(refused);
             return;
         }
         refused.addAll(registered.problems());
         coming = changes.of(taken, registered.byNode());
-        // Before anybody is asked, as answers may be long in coming.
+        // Report before contacting the entities, because they may be slow to respond.
         tell(refused, unfulfilled);
         readBack.run();
         unfulfilled =
@@ -311,7 +321,9 @@ final class IntentController implements AutoCloseable {
         tell(refused, unfulfilled);
     }
 
-    /** Takes in the folder as it is now, and gives sentences on what does not count of it. */
+    /**
+     * Loads the latest declared objects into the intent, and returns messages for the parts that were rejected.
+     */
     private SortedSet<String> readIntent() throws IOException {
         return switch (declared) {
             case null -> new TreeSet<>();
@@ -346,12 +358,14 @@ final class IntentController implements AutoCloseable {
         }
     }
 
-    /** What was wanted before is so also after a restart: nodes come and go without the source. */
+    /**
+     * Handles an unreadable source by keeping the last valid intent, also after a restart, so that nodes can still join and be revoked.
+     */
     private SortedSet<String> unread(String reason) {
         if (intent == null && standing.kept(folder) instanceof IntentResult.Loaded loaded) {
             want(loaded);
         }
-        return new TreeSet<>(List.of(reason + "; what was wanted before stays"));
+        return new TreeSet<>(List.of(reason + "; the previous desired state stays in effect"));
     }
 
     private static SortedSet<String> sentences(List<ManifestError> errors) {
@@ -359,7 +373,7 @@ final class IntentController implements AutoCloseable {
         errors.stream().limit(ERRORS_MAX).forEach(error -> sentences.add(error.toString()));
         if (errors.size() > ERRORS_MAX) {
             sentences.add(
-                    "%d more errors in manifests: mend the others to see them"
+                    ("%d more manifest errors are not shown; fix the listed errors" + " to see them")
                             .formatted(errors.size() - ERRORS_MAX));
         }
         return sentences;

@@ -21,9 +21,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows entities what the fabric holds of theirs, in case their journal has lost some. That costs
- * the fabric plane a look at each record: so before each change at first, then each minute, then
- * hourly. Owned by one thread, but for {@link #published}.
+ * Detects data lost from the journal by sending the entities their own records as the node agent stores them.
+ * <p>Each check makes the node agent scan all records, so checks become less frequent: before every change during the first minute, then every minute, and hourly after ten minutes. Not thread-safe, except for {@link #published}.
  */
 final class JournalLossCheck {
     private static final Duration AT_FIRST = Duration.ofMinutes(1);
@@ -45,13 +44,17 @@ final class JournalLossCheck {
         this.authority = authority;
     }
 
-    /** What entities have said themselves need not be shown to them. */
+    /**
+     * Notes records that the entities have just published, which do not need to be checked.
+     */
     void published(List<SignedRecord> records) {
         found.addAll(records);
         noteSettings(records);
     }
 
-    /** Unless they are known; asks no entity. */
+    /**
+     * Reads the fabric CIDR from the stored records unless it is already known. Does not contact any entity.
+     */
     void lookForSettings() throws InterruptedException, ExecutionException, TimeoutException {
         if (fabricCidr == null) {
             noteSettings(held());
@@ -68,18 +71,24 @@ final class JournalLossCheck {
         }
     }
 
-    /** As the settings have it that were seen last; null before. */
+    /**
+     * Returns the fabric CIDR from the most recently seen fabric settings, or null if none have been seen.
+     */
     @Nullable Cidr fabricCidr() {
         return fabricCidr;
     }
 
-    /** Has all be shown again: a database that was away may have come back with less. */
+    /**
+     * Makes the next run check all records again, because a database may have lost data during an outage.
+     */
     void doubt() {
         found.clear();
         last = null;
     }
 
-    /** Does so if it is due, and waits for that. */
+    /**
+     * Runs the check if it is due, and blocks until it completes.
+     */
     void run()
             throws IntentReconciler.Unanswered,
                     InterruptedException,

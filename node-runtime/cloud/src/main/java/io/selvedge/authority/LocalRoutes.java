@@ -14,8 +14,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The IPv4 prefixes that this host reaches already: its main routing table and its own addresses.
- * The fabric's prefix is drawn beside them.
+ * Lists the IPv4 prefixes that this host already uses, from its main routing table and its own addresses. The fabric CIDR is chosen so that it does not overlap them.
  */
 public final class LocalRoutes {
     private static final Path TABLE = Path.of("/proc/net/route");
@@ -34,12 +33,14 @@ public final class LocalRoutes {
                     .filter(address -> address.length == 4)
                     .forEach(address -> routes.add(IpAddress.of(address).asCidr()));
         } catch (SocketException noInterfaces) {
-            throw new IOException("the host's addresses cannot be listed", noInterfaces);
+            throw new IOException("failed to list the IP addresses of this host", noInterfaces);
         }
         return routes;
     }
 
-    /** Parses {@code /proc/net/route}: hexadecimal numbers in the byte order of the machine. */
+    /**
+     * Parses {@code /proc/net/route}, which contains hexadecimal numbers in host byte order. Assumes a little-endian host.
+     */
     static SortedSet<Cidr> parse(String table) {
         var routes = new TreeSet<Cidr>();
         table.lines()

@@ -12,21 +12,24 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Passes on what entities publish, in its order: the first at once, and ever more together while
- * they go on, as a node plans anew for each handful. Thread-safe; never waits.
+ * Forwards published records to listeners in order. The first records are forwarded immediately. Under sustained load the batches grow, because a node recomputes its plan for every batch. Thread-safe and non-blocking.
  */
 final class RecordBatcher {
     private static final Backoff PAUSES =
             Backoff.between(Duration.ofMillis(100), Duration.ofSeconds(1));
 
-    /** Fewer are a change that somebody waits for, and no reason for a longer pause. */
+    /**
+     * The smallest batch that increases the delay. A smaller batch is probably a single change that a user is waiting for.
+     */
     private static final int MANY = 8;
 
     private final List<Consumer<List<SignedRecord>>> listeners = new CopyOnWriteArrayList<>();
     private final List<SignedRecord> waiting = new ArrayList<>();
     private boolean passing;
 
-    /** Has one more told from now on, by one thread at a time. */
+    /**
+     * Adds a listener for future batches. Listeners are called by one thread at a time.
+     */
     void tell(Consumer<List<SignedRecord>> listener) {
         listeners.add(listener);
     }

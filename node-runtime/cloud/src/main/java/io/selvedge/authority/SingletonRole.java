@@ -14,10 +14,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * What one cloud node does at a time, of those that have this tenant: a cluster singleton. One that
- * is cut off from the others ends its actor system, and so its turn, before they go on.
- *
- * @param turn told when this node's begins and ends; must not wait
+ * Elects one active node, among the cloud nodes that run this component, by means of an Akka cluster singleton. A node that is partitioned from the others terminates its actor system, and so gives up the role, before another node takes over.
+ * @param turn is called with true when this node becomes active and with false when it stops being active; must not block
  */
 record SingletonRole(String name, Consumer<Boolean> turn) implements ClusterComponent {
     @Override

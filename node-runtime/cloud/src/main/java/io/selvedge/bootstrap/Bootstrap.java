@@ -25,9 +25,8 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Akka Management and its Cluster Bootstrap, as a tenant of a cloud node's cluster plane. The plane
- * asks those whom the records name for a cluster that is there; this decides who forms one, unless
- * a node knows of no other. Thread-safe.
+ * Runs Akka Management and Akka Cluster Bootstrap on a cloud node.
+ * <p>The Akka cluster manager looks for an existing cluster on the cloud nodes listed in the records. This component decides which node forms a new cluster if there is none. A node that knows of no other cloud node skips the bootstrap and may form the cluster directly. Thread-safe.
  */
 public final class Bootstrap implements ClusterComponent {
     private final Door door;
@@ -37,9 +36,8 @@ public final class Bootstrap implements ClusterComponent {
     private @Nullable Routes routes;
 
     /**
-     * Where this node {@linkplain #routes answers}, and how it asks others.
-     *
-     * @param port equal on all cloud nodes
+     * The address on which this node serves its {@linkplain #routes management routes}, and the TLS context that it also uses to probe other nodes.
+     * @param port the management port, which is the same on all cloud nodes
      */
     public record Door(IpAddress address, int port, Supplier<SSLContext> tls) {}
 
@@ -47,7 +45,8 @@ public final class Bootstrap implements ClusterComponent {
             ActorSystem system, Function<HttpRequest, CompletionStage<HttpResponse>> handler) {}
 
     /**
-     * @param claim gives the right to form a cluster to one of those who ask; may wait
+     * Creates the component.
+     * @param claim tries to acquire the right to form a cluster, which only one of the competing nodes gets; may block
      */
     public Bootstrap(Door door, CloudPeers peers, BooleanSupplier claim) {
         this.door = door;
@@ -77,12 +76,15 @@ public final class Bootstrap implements ClusterComponent {
             ContactPoints.of(system).serve(new ClusterSearch(system, door.address(), peers, claim));
             Http.get(system)
                     .setDefaultClientHttpsContext(ConnectionContext.httpsClient(this::client));
-            var _ = routes(system); // by which Akka learns that it is to ask over TLS
+            var _ = routes(system); // Building the routes makes Akka probe the contact points over
+                                    // TLS.
             ClusterBootstrap.get(system).start();
         }
     }
 
-    /** Those of Akka Management, which only read, for whoever has proven to be a cloud node. */
+    /**
+     * Returns the read-only routes of Akka Management. The caller must serve them only to clients that have authenticated as cloud nodes.
+     */
     public synchronized Function<HttpRequest, CompletionStage<HttpResponse>> routes(
             ActorSystem system) {
         if (routes == null || !routes.system().equals(system)) {

@@ -11,7 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
 
-/** Lets a {@link ClusterSearch} decide for Akka's bootstrap, which makes this by its name. */
+/**
+ * Delegates the join decision of Akka Cluster Bootstrap to a {@link ClusterSearch}. Akka instantiates this class by its name in {@code bootstrap.conf}.
+ */
 public record BootstrapJoinDecider(ActorSystem system, ClusterBootstrapSettings settings)
         implements JoinDecider {
     @Override

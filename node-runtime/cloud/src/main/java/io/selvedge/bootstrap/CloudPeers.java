@@ -13,14 +13,11 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * From where a cloud node knows of the others.
- *
- * @param recorded by the records on its disk: the addresses of each one's machine, by its fabric
- *     address; asked on many threads
- * @param configured fabric addresses beside those
- * @param account the folder of a pod's service account: {@code token}, {@code ca.crt} and {@code
- *     namespace}
- * @param podSelector the labels of cloud nodes' pods; blank where Kubernetes is not asked
+ * The sources from which a cloud node discovers the other cloud nodes.
+ * @param recorded supplies the host addresses of each cloud node by its fabric address, according to the locally stored records; called from multiple threads
+ * @param configured additional fabric addresses from the configuration
+ * @param account the pod's service account directory, which contains {@code token}, {@code ca.crt} and {@code namespace}
+ * @param podSelector the label selector for the pods of cloud nodes; blank if Kubernetes is not queried
  */
 public record CloudPeers(
         Supplier<Map<IpAddress, List<IpAddress>>> recorded,
@@ -31,7 +28,9 @@ public record CloudPeers(
         configured = List.copyOf(configured);
     }
 
-    /** These, and no others. */
+    /**
+     * Returns a fixed list of peers, without discovery through records or Kubernetes.
+     */
     public static CloudPeers of(List<IpAddress> configured) {
         return new CloudPeers(Map::of, configured, Path.of(""), "");
     }
@@ -42,7 +41,9 @@ public record CloudPeers(
         return all;
     }
 
-    /** Those on machines with these addresses: their pods are in their hosts' networks. */
+    /**
+     * Returns the fabric addresses of the cloud nodes whose hosts have one of the given addresses. Pod IPs can be passed, because these pods use the host network.
+     */
     SortedSet<IpAddress> on(Set<IpAddress> machines) {
         var found = new TreeSet<IpAddress>();
         recorded.get()

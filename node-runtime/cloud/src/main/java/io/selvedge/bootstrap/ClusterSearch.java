@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One actor system's search for its cluster: whom it asks, and what it makes of the answers. */
+/**
+ * Searches for the Akka cluster on behalf of one actor system. Supplies the contact points to probe, and decides from their responses whether to join a cluster, form one or continue probing.
+ */
 final class ClusterSearch {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
     private static final Duration UNUSUAL = Duration.ofSeconds(10);
@@ -45,7 +47,9 @@ final class ClusterSearch {
         this.claim = claim;
     }
 
-    /** The others that are known now; Kubernetes is asked beside that. */
+    /**
+     * Returns the other cloud nodes that are currently known, and starts a background refresh of the running pods.
+     */
     Set<IpAddress> contactPoints() {
         pods.refresh();
         var others = peers.all();
@@ -54,15 +58,14 @@ final class ClusterSearch {
     }
 
     /**
-     * Akka's search ends with its first decision to join, also when that cluster ends before it
-     * lets anybody in. So this one joins by itself, and says so once it is a member. May wait for
-     * the claim.
+     * Decides the next bootstrap step from the responses of the contact points. May block while claiming the right to form a cluster.
+     * <p>Akka stops probing after its first decision to join, even if that cluster terminates before it admits this node. This method therefore joins directly, and returns a join decision only after this node has become a member.
      */
     synchronized JoinDecision decide(Set<SeedNodesObservation> answers) {
         if (!cluster.selfMember().status().equals(MemberStatus.removed())) {
             return new JoinOtherSeedNodes(Set.of(cluster.selfAddress()));
         }
-        // Not the seed nodes that they name: those may all be edges.
+        // Join the responding nodes and not the seed nodes that they list, which may all be edges.
         var members =
                 answers.stream()
                         .filter(answer -> !answer.getSeedNodes().isEmpty())
@@ -85,7 +88,7 @@ final class ClusterSearch {
         var call = new SeedElection(self, known, peers.on(pods.addresses()), answering);
         var waited = Duration.ofNanos(System.nanoTime() - began);
         if (waited.compareTo(UNUSUAL) > 0 && !call.equals(said)) {
-            LOG.warn("no cluster yet: of the cloud nodes {}, these answer: {}", known, answering);
+            LOG.warn("no Akka cluster formed yet: known cloud nodes {}, responding {}", known, answering);
             said = call;
         }
         return call.isOwnTurn(waited) && claim.getAsBoolean();

@@ -16,8 +16,8 @@ import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Whom a {@link ClusterSearch} asks, as a method of discovery; Akka makes it, by its name. Akka's
- * own aggregate asks one method after the other, and so waits for an API server in each round.
+ * An Akka service discovery method that returns the contact points of a {@link ClusterSearch}. Akka instantiates this class by its name in {@code bootstrap.conf}.
+ * <p>Akka's aggregate discovery is not used, because it queries its methods in sequence and would wait for the Kubernetes API server in every round.
  */
 public final class ContactPoints extends ServiceDiscovery {
     private volatile @Nullable ClusterSearch search;
@@ -31,7 +31,7 @@ public final class ContactPoints extends ServiceDiscovery {
     }
 
     ClusterSearch search() {
-        return Objects.requireNonNull(search, "served before Akka's bootstrap starts");
+        return Objects.requireNonNull(search, "the cluster search must be set before Akka Cluster Bootstrap starts");
     }
 
     @Override

@@ -23,9 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the pods of cloud nodes run, by Akka's discovery of the Kubernetes API. That reads its
- * token and CA once, and bounds only the body of an answer: so it is made anew when the files
- * change, and nobody waits for it. Thread-safe.
+ * Tracks the addresses of the running cloud node pods, using Akka's Kubernetes API discovery.
+ * <p>Akka's discovery reads the token and CA only once, so this class recreates it when those files change. Its timeout covers only the response body, so lookups run in the background and callers never wait. Thread-safe.
  */
 final class RunningPods {
     private static final Logger LOG = LoggerFactory.getLogger(RunningPods.class);
@@ -43,7 +42,8 @@ final class RunningPods {
     private String trouble = "";
 
     /**
-     * @param system has the {@link #settings}
+     * Creates the tracker.
+     * @param system an actor system whose configuration includes {@link #settings}
      */
     RunningPods(ActorSystem system, CloudPeers peers) {
         this.system = system;
@@ -59,12 +59,16 @@ final class RunningPods {
                 .atPath("akka.discovery.kubernetes-api");
     }
 
-    /** By the last answer; none when that failed. */
+    /**
+     * Returns the pod addresses from the last lookup, or an empty set if that lookup failed.
+     */
     Set<IpAddress> addresses() {
         return addresses;
     }
 
-    /** Asks in a thread of its own, unless a question is under way. */
+    /**
+     * Starts a lookup on a background thread, unless one is already in progress.
+     */
     void refresh() {
         if (!peers.podSelector().isBlank() && asking.tryAcquire()) {
             Thread.ofVirtual().name("running-pods").start(this::ask);
@@ -105,7 +109,7 @@ final class RunningPods {
 
     private void say(String news) {
         if (!news.equals(trouble)) {
-            LOG.warn("Kubernetes does not say which cloud nodes run, so all are asked: {}", news);
+            LOG.warn("failed to list cloud node pods in Kubernetes, probing all known cloud" + " nodes: {}", news);
             trouble = news;
         }
     }

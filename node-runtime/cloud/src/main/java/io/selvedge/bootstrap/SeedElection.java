@@ -7,24 +7,24 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * Which cloud nodes there are, while none that answers is in a cluster; all by their fabric
- * addresses.
- *
- * @param known by records and settings, this one too
- * @param running those whose pods run; empty where Kubernetes does not say
- * @param answering this one too
+ * Elects the cloud node that forms the Akka cluster when no responding node is a member of one. All nodes are identified by their fabric addresses.
+ * @param known the cloud nodes from the records and the configuration, including this node
+ * @param running the cloud nodes whose pods are running; empty if Kubernetes gives no information
+ * @param answering the cloud nodes that respond to probes, including this node
  */
 record SeedElection(
         IpAddress self, Set<IpAddress> known, Set<IpAddress> running, Set<IpAddress> answering) {
-    /** For those that should be there, and do not answer. */
+    /**
+     * The time to wait for cloud nodes that are expected but do not respond.
+     */
     static final Duration PATIENCE = Duration.ofSeconds(3);
 
     /**
-     * Whether it is this node's turn to form one. Of a minority it is only the very first's: each
-     * other may be cut off from a majority, which it would keep waiting.
+     * Returns whether this node should form the cluster, which requires the lowest address among the responding nodes.
+     * <p>Without a responding majority, only the node with the lowest of all known addresses may form it. Any other node might be partitioned from a majority, which it would then block.
      */
     boolean isOwnTurn(Duration waited) {
-        // A list without this very node is of other pods.
+        // A list that does not include this node describes unrelated pods.
         var expected = running.contains(self) ? running : known;
         return isFirstOf(answering)
                 && (isFirstOf(known) || 2 * answering.size() > known.size())

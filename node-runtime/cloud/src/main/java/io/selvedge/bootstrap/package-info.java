@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * How several cloud nodes become one Akka cluster (K5), by Akka Management. {@link
- * io.selvedge.bootstrap.Bootstrap} is the way in. Nothing here waits for an API server, and nothing
- * knows what lives in the cluster.
+ * Forms one Akka cluster from several cloud nodes, using Akka Management. The entry point is {@link io.selvedge.bootstrap.Bootstrap}. This package never waits for the Kubernetes API server and does not depend on the actors that run in the cluster.
  */
 @NullMarked
 package io.selvedge.bootstrap;

@@ -23,7 +23,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Opens a {@link CloudAuthority} for any node that has this module on its class path. */
+/**
+ * Starts a {@link CloudAuthority} and its background tasks. Any node that has this module on its class path loads the provider as a Java service.
+ */
 public final class CloudAuthorityProvider implements NodeAuthority.Provider {
     @Override
     public NodeAuthority open(NodeSettings node, NodeAuthority.Host host) throws IOException {
@@ -45,7 +47,7 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
         }
         if (tokens != null) {
             authority.runs(
-                    "token-door", new TokenJoinServer(tokens, node, host, authority::wanted));
+                    "token-join", new TokenJoinServer(tokens, node, host, authority::wanted));
         }
         if (settings.folders() != null) {
             var renewer =
@@ -102,19 +104,20 @@ public final class CloudAuthorityProvider implements NodeAuthority.Provider {
                     Files.isDirectory(account) ? settings.getString("pod-selector") : "");
         } catch (IllegalArgumentException wrong) {
             throw new IllegalArgumentException(
-                    "selvedge.node.bootstrap.contact-points are fabric addresses: "
-                            + wrong.getMessage(),
+                    "selvedge.node.bootstrap.contact-points must be a list of" + " fabric addresses: " + wrong.getMessage(),
                     wrong);
         }
     }
 
-    /** What another key signed would be for nobody, and look as if it were done. */
+    /**
+     * Checks that the fabric trusts the authority key in the given file. Records signed with any other key would appear to be published, but every node would ignore them.
+     */
     private static void requireObeyed(Path file, View believed) throws IOException {
         if (Files.exists(file)) {
             var key = RecordKeyFile.read(file).key();
             if (!believed.isAuthority(key) || believed.isRevoked(key)) {
                 throw new IOException(
-                        "%s holds the key of %.8s, which no node obeys, or not yet: put there the one that the publishing cloud node has"
+                        ("%s contains the key %.8s, which the nodes do not trust as" + " an authority key (or not yet): replace it with the key of" + " the cloud node that publishes the records")
                                 .formatted(file, key));
             }
         }

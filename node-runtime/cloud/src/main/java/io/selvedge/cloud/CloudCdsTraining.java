@@ -24,8 +24,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * An authority with a fabric of one node, which nobody obeys: it shows a build which classes cloud
- * nodes load.
+ * Starts a throwaway authority for a single-node fabric, so that the build can record the classes that cloud nodes load in a class data sharing (CDS) archive.
  */
 public final class CloudCdsTraining {
     private static final String NAME = "train";
@@ -47,6 +46,9 @@ public final class CloudCdsTraining {
 
     private CloudCdsTraining() {}
 
+/**
+     * Creates the authority's files in an empty directory and starts the authority. Runs the callback when the authority has published the node's grant.
+     */
     public static NodeAuthority open(Path folder, ClusterSettings place, Runnable granted)
             throws IOException {
         var folders = fill(folder);

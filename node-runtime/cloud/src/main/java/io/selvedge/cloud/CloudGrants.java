@@ -16,19 +16,25 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The cloud nodes that the records name now. Thread-safe. */
+/**
+ * Looks up the cloud nodes that have a grant in the node's current view. Thread-safe.
+ */
 record CloudGrants(Supplier<View> believed) {
     SortedSet<String> names() {
         return all().map(NodeGrant::name).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Whether one of them holds a certificate, which alone outlives a removal. */
+    /**
+     * Returns whether the certificate's key belongs to a current cloud node. Checking the certificate alone is not enough, because it remains valid after its node has been removed.
+     */
     boolean hold(X509Certificate certificate) {
         var key = IkeKeys.ikeKey(certificate.getPublicKey());
         return all().anyMatch(grant -> grant.ikeKey().equals(key));
     }
 
-    /** The addresses of their machines, by their fabric addresses. */
+    /**
+     * Returns the host addresses of each cloud node, by fabric address.
+     */
     Map<IpAddress, List<IpAddress>> machines() {
         return all().collect(Collectors.toMap(NodeGrant::fabricAddress, this::addresses));
     }

@@ -18,8 +18,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 
 /**
- * The authority decides in this very process: what it publishes is awaited in the node's records.
- * All who wait share their looks at those. Thread-safe.
+ * Waits for grants from an authority that runs in the same process, by polling the node's own records. Concurrent callers share the results of each poll. Thread-safe.
  */
 final class InProcessGrantIssuer implements GrantIssuer {
     private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -52,11 +51,11 @@ final class InProcessGrantIssuer implements GrantIssuer {
             throw new TimeoutException();
         } catch (ExecutionException | TimeoutException undecided) {
             throw new IOException(
-                    "the authority has not decided yet: see 'selvedge status' on its node, then do the same again",
+                    "timed out waiting for the authority's decision: run 'selvedge" + " status' on its node, then retry",
                     undecided);
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
-            throw new IOException("the cloud node ends: do the same again", closed);
+            throw new IOException("the cloud node is shutting down: retry later", closed);
         }
     }
 

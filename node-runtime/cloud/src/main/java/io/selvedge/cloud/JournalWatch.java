@@ -9,10 +9,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says when the journal's file is closed, until it is interrupted. Only another process opens it
- * again: once there is room its thread dies, and the node with it, whose tunnels stand meanwhile.
- *
- * @param closed gives the folder of the file then, and else null
+ * Reports a fault when the journal's database file has been closed after a failed write. Runs until interrupted.
+ * <p>Only a new process can reopen the file. As soon as the disk has free space, this task therefore throws, which terminates the node so that it restarts. Tunnels stay up in the meantime.
+ * @param closed supplies the directory of the journal file if the file is closed, and null otherwise
  */
 record JournalWatch(Supplier<@Nullable Path> closed, Faults faults) implements Runnable {
     private static final Duration PAUSE = Duration.ofSeconds(3);
@@ -37,11 +36,11 @@ record JournalWatch(Supplier<@Nullable Path> closed, Faults faults) implements R
         }
         if (folder.toFile().getUsableSpace() >= ROOM_BYTES) {
             throw new IllegalStateException(
-                    "the journal in %s is closed, for a write has failed".formatted(folder));
+                    "the journal in %s was closed after a failed write".formatted(folder));
         }
         faults.say(
                 "journal",
-                "nothing is decided, for the disk of %s took no more: make room, and the node starts anew"
+                ("the authority cannot apply changes because the disk of %s is full:" + " free some space, and the node restarts automatically")
                         .formatted(folder));
     }
 }

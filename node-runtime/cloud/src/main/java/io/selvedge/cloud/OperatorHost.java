@@ -22,9 +22,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cloud node as its operator sees it.
- *
- * @param tokens null where it lets nobody in by itself
+ * Gives the Kubernetes operator access to the cloud node on which it runs.
+ * @param tokens the settings for joining with a token; null if automatic joining is disabled
  */
 record OperatorHost(
         CloudAuthority authority, NodeAuthority.Host host, @Nullable TokenSettings tokens)
@@ -85,7 +84,7 @@ record OperatorHost(
         if (why == null) {
             host.faults().clear(PART);
         } else {
-            host.faults().say(PART, "pods and IPPools stay as they are: " + why);
+            host.faults().say(PART, "failed to reconcile pods and IPPools: " + why);
         }
     }
 }

@@ -11,12 +11,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/** Has a {@link Renewer} make its rounds until it is interrupted, and says what keeps it. */
+/**
+ * Periodically runs a {@link Renewer} to renew node certificates, and reports its failures as faults. Runs until interrupted.
+ */
 record RenewalRounds(Renewer renewer, NodeAuthority.Host host) implements Runnable {
     private static final String PART = "renewal";
     private static final Duration PAUSE = Duration.ofSeconds(2);
 
-    /** Each that is asked in vain is dialled for long. */
+    /**
+     * Only nodes that responded within this time are contacted, because connecting to an unreachable node takes long to fail.
+     */
     private static final Duration SEEN_WITHIN = Duration.ofSeconds(30);
 
     @Override
@@ -34,7 +38,8 @@ record RenewalRounds(Renewer renewer, NodeAuthority.Host host) implements Runnab
     private void round() {
         var now = Instant.now();
         var seen = host.seen().get();
-        // Only a connector has tunnels to all.
+        // Only a connector has tunnels to all nodes, so other cloud nodes assume that an unseen
+        // node is reachable.
         var unseen = host.identity().grant().isConnector() ? Instant.MIN : now;
         try {
             var refusals =
@@ -48,13 +53,13 @@ record RenewalRounds(Renewer renewer, NodeAuthority.Host host) implements Runnab
                 host.faults()
                         .say(
                                 PART,
-                                "%s says: %s"
+                                "failed to renew the certificate of %s: %s"
                                         .formatted(
                                                 refusals.firstKey(),
                                                 refusals.get(refusals.firstKey())));
             }
         } catch (IOException | RuntimeException failed) {
-            host.faults().say(PART, "no certificate is renewed: " + failed.getMessage());
+            host.faults().say(PART, "failed to renew certificates: " + failed.getMessage());
         }
     }
 

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers machines that want to join until it is interrupted; a port that is taken is tried again.
+ * Accepts join requests from hosts that authenticate with a Kubernetes token. Runs until interrupted, and retries if the port is in use.
  */
 record TokenJoinServer(
         TokenSettings settings,
@@ -43,7 +43,9 @@ record TokenJoinServer(
         }
     }
 
-    /** Returns when it cannot. */
+    /**
+     * Serves join requests until interrupted. Returns only if the listener cannot be opened.
+     */
     private void answer(TokenAdmission admission) throws InterruptedException {
         var enrolment = enrolment(settings, host);
         try (var listener =
@@ -55,12 +57,12 @@ record TokenJoinServer(
                         InstantSource.system())) {
             if (listener == null) {
                 throw new IOException(
-                        "'selvedge invite' has the port; end it, and its invitations stand");
+                        "the port is in use by 'selvedge invite'; stop that command" + " (its invitations remain valid)");
             }
             host.faults().clear(PART);
             Thread.sleep(Long.MAX_VALUE);
         } catch (IOException failed) {
-            host.faults().say(PART, "no edge can join by its token: " + failed.getMessage());
+            host.faults().say(PART, "edges cannot join with a token: " + failed.getMessage());
         }
     }
 

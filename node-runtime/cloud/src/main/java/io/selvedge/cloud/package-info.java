@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * All that a cloud node adds to a node, put together: the authority, and what lets nodes in. A node
- * finds {@link io.selvedge.cloud.CloudAuthorityProvider} as a service; nobody else knows this
- * package.
+ * Wires together the components that only a cloud node runs: the authority and the enrollment of new nodes. A node loads {@link io.selvedge.cloud.CloudAuthorityProvider} as a Java service; no other package depends on this one.
  */
 @NullMarked
 package io.selvedge.cloud;

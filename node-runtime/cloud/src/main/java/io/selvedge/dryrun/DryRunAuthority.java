@@ -21,7 +21,9 @@ import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 
-/** The authority of a fabric in memory, to be told one intent after the other. */
+/**
+ * An in-memory authority for dry runs, to which several intents can be applied in sequence.
+ */
 final class DryRunAuthority {
     private final FabricSnapshot ground;
     private final List<DecodedRecord> others;
@@ -44,7 +46,9 @@ final class DryRunAuthority {
         this.feed = new IntentReconciler(entities, ground.cluster(), random);
     }
 
-    /** Signs nothing that anybody could take for the authority's word. */
+    /**
+     * A signer that produces all-zero signatures, so that dry-run records can never pass as real ones.
+     */
     private record Unsigned(RecordKey key) implements Signer {
         private static final Bytes NONE = Bytes.of(new byte[64]);
 
@@ -55,14 +59,15 @@ final class DryRunAuthority {
     }
 
     /**
-     * What comes of an intent.
-     *
-     * @param view what every node would believe that hears all
-     * @param problems why something of it cannot be
+     * The result of applying an intent.
+     * @param view the view of a node that receives all records
+     * @param problems the reasons why parts of the intent cannot be fulfilled
      */
     record Scene(View view, SortedSet<String> problems) {}
 
-    /** What is there before anything is said. */
+    /**
+     * Returns the state of the fabric before any intent is applied.
+     */
     Scene before() {
         var view = View.of(SignedRecords.decoded(ground.held()), ground.root());
         return new Scene(view, new TreeSet<>());
@@ -75,7 +80,7 @@ final class DryRunAuthority {
             feed.published().forEach(record -> record.statement().ifPresent(said::add));
             return new Scene(View.of(said, ground.root()), problems);
         } catch (IntentReconciler.Unanswered | InterruptedException never) {
-            throw new IllegalStateException("entities in memory answer at once", never);
+            throw new IllegalStateException("in-memory entities must respond synchronously", never);
         }
     }
 }

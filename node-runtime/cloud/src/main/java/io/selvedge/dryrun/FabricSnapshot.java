@@ -24,13 +24,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A fabric as it is before a change.
- *
- * @param root under whose word records are believed
+ * The state of a fabric before a change, used as the starting point of a dry run.
+ * @param root the public key of the root, which anchors trust in all records
  * @param authority the public key of the authority
- * @param held verified records, best those of a cloud node; where some are missing, what they gave
- *     is given anew
- * @param keys that nodes are registered with, by name
+ * @param held verified records, preferably from a cloud node; if some are missing, the dry run allocates their values again
+ * @param keys the registered keys, by node name
  */
 public record FabricSnapshot(
         String cluster,
@@ -43,21 +41,27 @@ public record FabricSnapshot(
         keys = Collections.unmodifiableSortedMap(new TreeMap<>(keys));
     }
 
-    /** Whether the authority published the fabric's settings already. */
+    /**
+     * Returns whether the authority has already published the fabric settings.
+     */
     boolean isBorn() {
         return held.stream()
                 .filter(this::isOfAuthority)
                 .anyMatch(record -> record.header().type().equals(RecordType.FABRIC_SETTINGS));
     }
 
-    /** The names of the nodes that were ever granted anything. */
+    /**
+     * Returns the names of the nodes that have a grant among the records, even if it is no longer valid.
+     */
     SortedSet<String> granted() {
         var names = new TreeSet<String>();
         SignedRecords.payloads(held, NodeGrant.class).forEach(grant -> names.add(grant.name()));
         return names;
     }
 
-    /** What others say than the authority: the root, and nodes of themselves. */
+    /**
+     * Returns the records that the authority did not write: those of the root, and those that nodes publish about themselves.
+     */
     List<DecodedRecord> saidByOthers() {
         var said = new ArrayList<DecodedRecord>();
         held.stream()

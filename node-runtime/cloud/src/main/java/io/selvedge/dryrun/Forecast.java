@@ -14,11 +14,10 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * What a change would do. Nodes go by their names.
- *
- * @param machines what would change on each node whose machine would not stay as it is
- * @param unenrolled nodes that have no keys yet: what is said of them counts once they are enrolled
- * @param problems why something that is wanted cannot be, which could be before
+ * The predicted effect of a manifest change. Nodes are identified by name.
+ * @param machines the resource changes on each node whose host configuration would change
+ * @param unenrolled the nodes that have no keys yet; their changes take effect after they enroll
+ * @param problems the new reasons why parts of the desired state cannot be fulfilled
  */
 public record Forecast(
         List<NodeChange> nodes,
@@ -36,7 +35,9 @@ public record Forecast(
         problems = Collections.unmodifiableSortedSet(new TreeSet<>(problems));
     }
 
-    /** What becomes of something. */
+    /**
+     * The kind of change: an addition, a removal or a modification.
+     */
     public enum Turn {
         COMES("+"),
         GOES("-"),
@@ -58,20 +59,26 @@ public record Forecast(
         }
     }
 
+/**
+     * The addition, removal or modification of a node, with a human-readable description.
+     */
     public record NodeChange(Turn turn, String name, String says) {}
 
-    /** A tunnel that changes is made anew, or takes another way. */
+    /**
+     * A change to the tunnel between two nodes. A modified tunnel is established again or takes another path.
+     */
     public record TunnelChange(Turn turn, String low, String high, String why) {}
 
-    /** Whether pods may talk, in both directions; the prefixes are in the order of the nodes. */
+    /**
+     * A change to the filter rule that allows traffic between two pod CIDRs in both directions. The CIDRs are in the same order as the nodes.
+     */
     public record PairChange(
             Turn turn, String low, String high, String lowPods, String highPods, String why) {}
 
     /**
-     * Something that a driver keeps on a machine.
-     *
-     * @param part ip, filter, cni, ike, or route for what goes by a tunnel while it carries
-     * @param records on which it rests
+     * A change to a resource that a driver manages on a host.
+     * @param part one of ip, filter, cni, ike, or route for routes that are installed while a tunnel is healthy
+     * @param records the records that the resource is derived from
      */
     public record ResourceChange(
             Turn turn, String part, String resource, String why, List<String> records) {
@@ -80,7 +87,9 @@ public record Forecast(
         }
     }
 
-    /** The nodes that have something to do, and can. */
+    /**
+     * Returns the nodes that must apply the change, excluding nodes that are not enrolled or are being removed.
+     */
     public SortedSet<String> concerned() {
         var concerned = new TreeSet<>(machines.keySet());
         concerned.removeAll(unenrolled);
@@ -90,14 +99,16 @@ public record Forecast(
         return concerned;
     }
 
-    /** All of it in a line, as {@code nodes +1, tunnels +2 -1}. */
+    /**
+     * Returns a one-line summary, such as {@code nodes +1, tunnels +2 -1}.
+     */
     public String sums() {
         var sums = new ArrayList<String>();
         add(sums, "nodes", nodes, NodeChange::turn);
         add(sums, "tunnels", tunnels, TunnelChange::turn);
         add(sums, "filter pairs", pairs, PairChange::turn);
         return sums.isEmpty()
-                ? "no node, tunnel or filter pair comes, goes or changes"
+                ? "no changes to nodes, tunnels or filter pairs"
                 : String.join(", ", sums);
     }
 

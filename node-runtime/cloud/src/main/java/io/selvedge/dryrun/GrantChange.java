@@ -10,18 +10,22 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What people are told of a node that is granted something else. */
+/**
+ * Describes the difference between two versions of a node's grant for users.
+ */
 final class GrantChange {
     private GrantChange() {}
 
-    /** Null where they would see no difference. */
+    /**
+     * Compares two grants, either of which may be null. Returns null if there is no user-visible difference.
+     */
     static @Nullable NodeChange of(@Nullable NodeGrant was, @Nullable NodeGrant will) {
         if (will == null) {
             return was == null ? null : new NodeChange(Turn.GOES, was.name(), "");
         }
         if (was == null) {
             var says =
-                    "%s at %s, pods %s"
+                    "%s at site %s, pod CIDRs %s"
                             .formatted(texts(will.roles()), will.site(), texts(will.podCidrs()));
             return new NodeChange(Turn.COMES, will.name(), says);
         }
@@ -46,7 +50,7 @@ final class GrantChange {
     private static void turn(List<String> says, String what, String was, String will) {
         if (!was.equals(will)) {
             says.add(
-                    "%s %s, was %s"
+                    "%s %s (was %s)"
                             .formatted(
                                     what,
                                     will.isEmpty() ? "none" : will,

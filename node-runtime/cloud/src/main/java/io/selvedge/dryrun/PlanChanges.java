@@ -38,7 +38,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What all nodes would plan otherwise if they believed something else. Used once. */
+/**
+ * Computes how the plan of every node differs between two views. Each instance can be used only once.
+ */
 final class PlanChanges {
     private final View before;
     private final View after;
@@ -103,7 +105,9 @@ final class PlanChanges {
         comparePeers(grant.name(), was, will);
     }
 
-    /** A plan rests on the records that its node keeps: of a thousand, few hear of most changes. */
+    /**
+     * Returns whether the change affects a scope that the node subscribes to. A plan depends only on those scopes, so most changes affect only a few nodes of a large fabric.
+     */
     private boolean hearsOfChange(Subject node) {
         return news == null
                 || Stream.of(before, after)
@@ -111,7 +115,9 @@ final class PlanChanges {
                         .anyMatch(kept -> kept.all() || news.stream().anyMatch(kept::covers));
     }
 
-    /** The scopes in which something else is believed; null when all may be. */
+    /**
+     * Returns the scopes whose records differ between the views, or null if the change may affect all scopes.
+     */
     private static @Nullable Set<Scope> news(View before, View after) {
         if (!Objects.equals(before.settings(), after.settings())
                 || !before.trust().equals(after.trust())) {
@@ -156,7 +162,9 @@ final class PlanChanges {
                 planned.reason().records().stream().map(this::named).toList());
     }
 
-    /** With names of nodes, and without a version: of what is not published nobody knows that. */
+    /**
+     * Formats a record reference with the node name instead of its subject. Omits the version, which is unknown until the record is published.
+     */
     private String named(String record) {
         int space = record.indexOf(' ');
         int at = record.lastIndexOf('@');
@@ -173,7 +181,9 @@ final class PlanChanges {
         return routes;
     }
 
-    /** Those of the node's own pods: a connector also has those that it relays. */
+    /**
+     * Compares the filter pairs for the node's own pods. Ignores the additional pairs that a connector has for relayed traffic.
+     */
     private void comparePairs(
             Subject node,
             SortedMap<String, Planned<FilterResource>> was,

@@ -18,17 +18,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells what another intent would do: the authority is told both in memory, and what nodes would
- * plan is compared. So what a fabric has yet to do of the first is no part of the answer.
+ * Predicts the effect of changing the intent. Applies the current and the proposed intent to an in-memory authority, and compares the resulting node plans. Changes that the real fabric has not yet applied for the current intent are therefore not included.
  */
 public final class WhatIf {
     private WhatIf() {}
 
     /**
-     * Foretells.
-     *
-     * @param now what is wanted; null where nothing is yet
-     * @param machines what nodes of some roles have of their settings
+     * Computes the effect of replacing the current intent with the proposed one.
+     * @param now the current intent, or null if there is none yet
+     * @param machines supplies the host configuration of a node with the given roles
      */
     public static Forecast of(
             FabricSnapshot ground,
@@ -54,7 +52,9 @@ public final class WhatIf {
                 .forecast(unenrolled, problems);
     }
 
-    /** As nobody else has: the authority gives no key twice. */
+    /**
+     * Returns placeholder keys for a node that is not enrolled. They are unique per node, because the authority does not grant the same key twice.
+     */
     private static NodeKeys madeUp(String node) {
         var digest = Sha256.of(Bytes.of(node.getBytes(StandardCharsets.UTF_8)));
         return new NodeKeys(new RecordKey(digest), new IkeKey(digest));

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What a change of intent would do to a fabric, before anybody is told of it: the authority and the
- * nodes' planners, rehearsed in memory. {@link io.selvedge.dryrun.WhatIf} is the way in. Pure.
+ * Predicts the effect of an intent change on a fabric by running the authority and the nodes' planners in memory. {@link io.selvedge.dryrun.WhatIf} is the entry point. This package performs no I/O.
  */
 @NullMarked
 package io.selvedge.dryrun;

@@ -8,12 +8,16 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.time.Instant;
 
-/** How often each address was wrong of late, so that nobody asks on and on. */
+/**
+ * Counts failed join requests per source address, so that an address can be blocked after 20 failures within a minute. Thread-safe.
+ */
 final class AuthFailureLimiter {
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
     private record Count(Instant since, int guesses) {
-        /** Not when the clock was set back since. */
+        /**
+         * Returns whether the counting window is still open. Returns false if the clock was set back to before its start.
+         */
         boolean isOfLate(Instant now) {
             return !now.isBefore(since) && now.isBefore(since.plus(MINUTE));
         }

@@ -42,34 +42,37 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * The folder of an authority: its record key, the CA of the nodes' certificates, the root's word
- * that it is to be believed, the registrations of nodes, and its journal where that is a file. The
- * cloud node that publishes has it as {@code intent.state}.
+ * The state directory of an authority. It contains the record signing key, the CA for node certificates, the root-signed trust bundle, the node registrations and, if it is file-based, the journal. The cloud node that reads the manifests configures it as {@code intent.state}.
  */
 public record AuthorityFolder(Path folder) {
     private static final String CA_KEY = AuthorityFolders.CA_KEY;
     private static final String CA_CERTIFICATE = AuthorityFolders.CA_CERTIFICATE;
     private static final String ROOT = "root.pub";
 
-    /** The kind of a certificate's name that is an address (RFC 5280, 4.2.1.6). */
+    /**
+     * The subject alternative name type for an IP address (RFC 5280, section 4.2.1.6).
+     */
     private static final Integer ADDRESS = 7;
 
-    private static final String NOT_MADE = "name the folder that 'enrol authority' made";
+    private static final String NOT_MADE = "specify the directory created by 'selvedge enroll authority'";
 
     /**
-     * That of a node's settings; an {@link IllegalArgumentException} when it could enrol nobody.
+     * Returns the authority directory that a node's settings specify.
+     * @throws IllegalArgumentException if the settings read registrations from a different location than enrollment writes them to
      */
     public static AuthorityFolder of(AuthorityFolders folders) {
         var authority = new AuthorityFolder(folders.state());
         if (!authority.registrations().equals(folders.registrations())) {
             throw new IllegalArgumentException(
-                    "selvedge.node.intent.registrations is %s, and nodes are registered in %s: set it to that"
+                    ("selvedge.node.intent.registrations is %s, but enrollment" + " registers nodes in %s; set it to that directory")
                             .formatted(folders.registrations(), authority.registrations()));
         }
         return authority;
     }
 
-    /** Makes the first authority of a fabric, and has the root name it. */
+    /**
+     * Creates the first authority of a fabric, and signs its trust bundle with the root key.
+     */
     public static AuthorityFolder make(
             Path folder, RecordSigner root, String fabric, SecureRandom random) throws IOException {
         var made = SecretFolder.begin(folder);
@@ -88,9 +91,8 @@ public record AuthorityFolder(Path folder) {
     }
 
     /**
-     * Makes a lost folder whole again, so that it can enrol nodes: the root's word and the keys of
-     * nodes are what nodes hold. Leaves alone what is there. Gives sentences on what is not as it
-     * was.
+     * Restores the missing files of a lost directory, so that the authority can enroll nodes again. The trust bundle and the node registrations are recovered from the records that nodes store. Existing files are not changed.
+     * @return a warning if the CA was lost and a new one had to be created
      */
     public List<String> complete(AuthorityRebuilder lost, SecureRandom random) throws IOException {
         var place = lost.place();
@@ -123,41 +125,55 @@ public record AuthorityFolder(Path folder) {
         AtomicFile.writeSecret(folder.resolve(CA_CERTIFICATE), issuer.certificatePem());
         AtomicFile.writeSecret(folder.resolve(CA_KEY), issuer.keyPem());
         return List.of(
-                "the CA of the nodes' certificates was lost, so there is a new one, and nodes that join from now on can not be asked by those of before: put your copies of %s and %s in %s before you start, see docs/authority-backup.md"
+                ("the CA for node certificates was lost, so a new CA was created." + " Existing nodes cannot query nodes that join under the new CA. If" + " you have copies of %s and %s, put them in %s before you start the" + " node; see docs/authority-backup.md")
                         .formatted(CA_KEY, CA_CERTIFICATE, folder));
     }
 
-    /** With the manifests that say what the authority is to want. */
+    /**
+     * Returns the authority's directories, with the given directory as the source of manifests.
+     */
     public AuthorityFolders with(Path manifests) {
         return new AuthorityFolders(manifests, registrations(), folder);
     }
 
-    /** What this authority makes of manifests. */
+    /**
+     * Returns the effective intent, based on the last valid manifests that this authority saved.
+     */
     EffectiveIntent standing() {
         return new EffectiveIntent(with(folder).lastGood(), HostResolver.ofThisMachine());
     }
 
-    /** Where the public keys of nodes are registered. */
+    /**
+     * Returns the directory in which the public keys of nodes are registered.
+     */
     public Path registrations() {
         return folder.resolve("registrations");
     }
 
-    /** Where it keeps whom it invited. */
+    /**
+     * Returns the store of this authority's invitations.
+     */
     public InvitationsFolder invitations() {
         return new InvitationsFolder(folder.resolve("invitations"));
     }
 
-    /** The right to change who is registered; waits some seconds for who has it. */
+    /**
+     * Acquires the lock for changing registrations. Waits a few seconds if another process has the lock.
+     */
     AuthorityLock take() throws IOException {
         return AuthorityLock.take(folder);
     }
 
-    /** The name of the fabric that it publishes for. */
+    /**
+     * Returns the name of the fabric that this authority belongs to.
+     */
     public String fabric() throws IOException {
         return trust().header().subject().cluster();
     }
 
-    /** The private key as every cloud node needs it. */
+    /**
+     * Returns the authority's private key in PEM format. Every cloud node needs a copy.
+     */
     String keyPem() throws IOException {
         return secret(AuthorityFolders.KEY_FILE);
     }
@@ -174,15 +190,14 @@ public record AuthorityFolder(Path folder) {
                     : CertificateAuthority.fromPem(secret(CA_KEY), text(CA_CERTIFICATE));
         } catch (IllegalArgumentException damaged) {
             throw new IOException(
-                    "%s: %s; bring %s and %s back from your copy"
+                    "invalid CA in %s: %s; restore %s and %s from your backup"
                             .formatted(folder, damaged.getMessage(), CA_KEY, CA_CERTIFICATE),
                     damaged);
         }
     }
 
     /**
-     * The certificate of a node's IKE key for its fabric address: the one that it was given before,
-     * so that who asks again gets the same, or a new one.
+     * Returns the certificate for a node's IKE key and fabric address. Reuses the stored certificate if it still matches, so that repeated requests get the same result. Otherwise issues and stores a new certificate.
      */
     X509Certificate certificate(NodeGrant grant) throws IOException {
         var kept = certificateOf(grant.name()).orElse(null);
@@ -204,21 +219,27 @@ public record AuthorityFolder(Path folder) {
         return issuer().issue(holder, grant.ikeKey(), validity, new SecureRandom());
     }
 
-    /** As the one that a node has. */
+    /**
+     * Stores a certificate as the node's current certificate.
+     */
     void keep(String node, X509Certificate certificate) throws IOException {
         AtomicFile.write(certificateFile(node), Certificates.toPem(certificate));
     }
 
-    /** Has a node that is on this machine go by this CA, and not by one that was lost. */
+    /**
+     * Installs a certificate from this CA in the enrollment directory of a local node, and makes the node trust this CA instead of a lost one.
+     */
     public void certify(Path enrolment, NodeGrant grant) throws IOException {
         if (new CaRollover(this).step() != CaRollover.Step.NONE) {
             throw new IOException(
-                    "a rollover is under way, and gives this node its certificate: see 'selvedge authority rollover'");
+                    "a CA rollover is in progress and will issue this node's" + " certificate; run 'selvedge authority rollover' to see its" + " progress");
         }
         NodeFolder.certify(enrolment, certificate(grant), issuer().certificate());
     }
 
-    /** The last certificate that a node was given. */
+    /**
+     * Returns the certificate that was most recently issued to a node, if it is stored here.
+     */
     Optional<X509Certificate> certificateOf(String node) throws IOException {
         var file = certificateFile(node);
         return Files.exists(file)
@@ -250,7 +271,9 @@ public record AuthorityFolder(Path folder) {
         return RecordKey.ofHex(text(ROOT).strip());
     }
 
-    /** What the root says of authorities, as far as this folder knows. */
+    /**
+     * Returns the root-signed trust bundle that is stored in this directory.
+     */
     SignedRecord trust() throws IOException {
         return RecordBundleFile.read(file(AuthorityFolders.TRUST_FILE)).getFirst();
     }

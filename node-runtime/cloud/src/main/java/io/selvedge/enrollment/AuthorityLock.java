@@ -9,12 +9,16 @@ import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 
-/** The right to change an authority's folder: one thread of one process has it at a time. */
+/**
+ * An exclusive lock for changing an authority directory. It excludes both other processes and other threads.
+ */
 final class AuthorityLock implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(3);
     private static final Duration PAUSE = Duration.ofMillis(10);
 
-    /** A lock on a file is a process's, and ends when any of its threads closes that file. */
+    /**
+     * Serializes the threads of this process. A file lock belongs to the whole process, and is released when any thread closes the file.
+     */
     private static final Semaphore THREADS = new Semaphore(1, true);
 
     private final FolderLock process;
@@ -35,7 +39,7 @@ final class AuthorityLock implements AutoCloseable {
                 LockSupport.parkNanos(PAUSE.toNanos());
             } while (System.nanoTime() - until < 0);
             throw new IOException(
-                    "others enrol nodes with %s just now: do the same again in a minute"
+                    "%s is locked by another enrollment; try again in a minute"
                             .formatted(folder));
         } catch (IOException | RuntimeException failed) {
             THREADS.release();

@@ -7,28 +7,31 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Kubernetes confirms of a token (KEP-4193).
- *
- * @param id names it, however it is spelled
- * @param nodeUid of the Node that it is bound to, or that its pod runs on
+ * The verified claims of a Kubernetes service account token that is bound to a node (KEP-4193).
+ * @param id identifies the token, regardless of how it is encoded
+ * @param nodeUid the UID of the Node that the token is bound to, or that its pod runs on
  */
 public record BoundToken(String id, Instant issued, String node, String nodeUid) {
-    /** Who says so; called on many threads. */
+    /**
+     * Verifies tokens with Kubernetes. Implementations must be thread-safe.
+     */
     @FunctionalInterface
     public interface Review {
         /**
-         * Asks, and may wait for seconds.
-         *
-         * @throws JoinRefused when it is no agent's token for this fabric; any other failure may
-         *     pass
+         * Verifies a token and returns its claims. May block for several seconds.
+         * @throws JoinRefused if the token is not an agent token for this fabric; any other failure may be temporary
          */
         BoundToken of(String token) throws IOException;
     }
 
-    /** The Nodes that there are just now; called on many threads. */
+    /**
+     * Looks up the current Kubernetes Nodes. Implementations must be thread-safe.
+     */
     @FunctionalInterface
     public interface Nodes {
-        /** Null for one that there is not; may wait for seconds. */
+        /**
+         * Returns the UID of a Node, or null if the Node does not exist. May block for several seconds.
+         */
         @Nullable String uidOf(String node) throws IOException;
     }
 }

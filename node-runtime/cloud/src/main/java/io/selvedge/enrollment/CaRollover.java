@@ -21,23 +21,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a new CA has taken the place of an authority's, as the folder {@code rollover} in that
- * authority's says. Each step ends by one change of one file, and only when all nodes have made it.
+ * Tracks the replacement of the CA for node certificates. The state is stored in the {@code rollover} subdirectory of the authority directory. Each step ends with a single atomic file change, and only after all nodes have completed the step.
  */
 public record CaRollover(AuthorityFolder authority) {
     private static final String NEXT_KEY = "next.key";
     private static final String NEXT = "next.crt";
     private static final String FORMER = "former.crt";
 
-    /** In their order. */
+    /**
+     * The steps of a rollover, in order.
+     */
     public enum Step {
-        /** Nodes come to believe the new CA, too. */
+        /**
+         * Nodes add the new CA to the CAs that they trust.
+         */
         ADD,
-        /** They get certificates of it. */
+        /**
+         * Nodes receive certificates from the new CA.
+         */
         REISSUE,
-        /** They cease to believe the former. */
+        /**
+         * Nodes stop trusting the old CA.
+         */
         DROP,
-        /** No rollover is under way. */
+        /**
+         * No rollover is in progress.
+         */
         NONE
     }
 
@@ -51,7 +60,9 @@ public record CaRollover(AuthorityFolder authority) {
         return Files.exists(folder()) ? Step.DROP : Step.NONE;
     }
 
-    /** Makes the new CA, unless one is on its way; the running authority does the rest. */
+    /**
+     * Creates the new CA, unless a rollover is already in progress. The running authority performs the remaining steps.
+     */
     public void begin(Instant now) throws IOException {
         try (var _ = authority.take()) {
             if (step() == Step.NONE) {
@@ -64,7 +75,9 @@ public record CaRollover(AuthorityFolder authority) {
         }
     }
 
-    /** Ends the step that is under way. */
+    /**
+     * Completes the current step and moves to the next one.
+     */
     void advance() throws IOException {
         switch (step()) {
             case ADD ->
@@ -86,7 +99,9 @@ public record CaRollover(AuthorityFolder authority) {
         }
     }
 
-    /** Puts the new CA where backups find it, once it issues. */
+    /**
+     * Moves the new CA to the regular CA files, where backups include it, once it has started to issue certificates.
+     */
     void settle() throws IOException {
         var next = unsettled();
         if (next != null) {
@@ -99,14 +114,18 @@ public record CaRollover(AuthorityFolder authority) {
         }
     }
 
-    /** The new CA while it issues, and may not be whole in its place. */
+    /**
+     * Returns the new CA if it already issues certificates but may not be completely moved to the regular CA files. Returns null otherwise.
+     */
     @Nullable CertificateAuthority unsettled() throws IOException {
         return has(FORMER) && has(NEXT)
                 ? CertificateAuthority.fromPem(text(NEXT_KEY), text(NEXT))
                 : null;
     }
 
-    /** Whom nodes are to believe in this step; who issues comes first. */
+    /**
+     * Returns the CA certificates that nodes must trust in the current step. The issuing CA comes first.
+     */
     List<X509Certificate> trusted() throws IOException {
         var issuer = authority.issuer().certificate();
         return switch (step()) {
@@ -117,8 +136,7 @@ public record CaRollover(AuthorityFolder authority) {
     }
 
     /**
-     * Holds the CAs against those in a node's folder: some that replace lost ones, or are older
-     * than a rollover, would part nodes from each other.
+     * Fails unless the authority's CAs match those that a node's enrollment directory trusts. Distributing a CA that replaced a lost one, or that predates a rollover, would stop nodes from authenticating each other.
      */
     public void requireBelievedBy(Path enrolment) throws IOException {
         var own = TlsContexts.trusted(TlsStores.in(enrolment));
@@ -126,12 +144,14 @@ public record CaRollover(AuthorityFolder authority) {
         if (!own.contains(trusted.getFirst())
                 || (step() != Step.DROP && !trusted.containsAll(own))) {
             throw new IOException(
-                    "%s has other CAs than this node believes: see 'The CA is lost' in docs/authority-backup.md"
+                    ("the CAs in %s do not match the CAs that this node trusts; see" + " the section about a lost CA in docs/authority-backup.md")
                             .formatted(authority.folder()));
         }
     }
 
-    /** Whether a node has yet to make a step; one with new keys is another. */
+    /**
+     * Returns whether a node has not yet completed the step. A node with new keys is treated as a different node.
+     */
     public boolean waitsFor(NodeGrant node, Step step) {
         return step != Step.NONE && !has(mark(node, step));
     }

@@ -8,21 +8,21 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** How the authority decides about nodes that were just registered, or revoked. */
+/**
+ * Obtains the authority's grants or revocations for nodes whose registration has just changed.
+ */
 @FunctionalInterface
 public interface GrantIssuer {
     /**
-     * Waits for them.
-     *
-     * @param decided whether all that is awaited is among what was published
+     * Blocks until the authority has processed the registrations, and returns its published records.
+     * @param decided tests whether the published records include all expected records
      */
     Published await(AuthorityFolders folders, Predicate<List<SignedRecord>> decided)
             throws IOException;
 
     /**
-     * All that the authority has published by now.
-     *
-     * @param problems sentences that name what is wrong and what to do
+     * All records that the authority has published so far.
+     * @param problems messages that describe each problem and how to fix it
      */
     record Published(List<SignedRecord> records, List<String> problems) {
         public Published {

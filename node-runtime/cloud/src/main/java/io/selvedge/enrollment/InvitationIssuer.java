@@ -24,29 +24,34 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Makes invitations for nodes of the manifests.
- *
- * @param askAt where invited machines reach who answers them, {@code host:port}
- * @param server the public key that this one proves there
+ * Creates invitations for nodes that the manifests declare.
+ * @param askAt the addresses of the join listener, as {@code host:port}
+ * @param server the public key with which the join listener authenticates itself
  */
 public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeKey server) {
     private static final int SECRET_BYTES = 16;
 
-    /** Whoever reads an invitation while it stands can be the node. */
+    /**
+     * The maximum validity of an invitation. It is limited because anyone who obtains a valid invitation can join as that node.
+     */
     private static final Duration VALID_MAX = Duration.ofDays(30);
 
-    /** Of one that nobody asked for; another follows it. */
+    /**
+     * The validity of an automatically created invitation. A new invitation replaces it when it expires.
+     */
     private static final Duration KEPT = Duration.ofDays(1);
 
     public InvitationIssuer {
         askAt = List.copyOf(askAt);
     }
 
-    /** Invites a node that has no keys; a former invitation of it ends. */
+    /**
+     * Invites a node that has no valid keys. Replaces any previous invitation for the node.
+     */
     public Invitation invite(String node, Duration valid, Instant now) throws IOException {
         if (valid.compareTo(VALID_MAX) > 0) {
             throw new IllegalArgumentException(
-                    "an invitation is valid for %d days at most: whoever finds it can be the node"
+                    ("an invitation can be valid for at most %d days, because anyone" + " who obtains it can join as the node")
                             .formatted(VALID_MAX.toDays()));
         }
         var authority = enrolment.authority();
@@ -54,9 +59,9 @@ public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeK
         if (new RegistrationsFolder(authority.registrations()).of(node).standing() != null) {
             throw new IOException(
                     authority.invitations().of(node).filter(it -> it.stands(now)).isPresent()
-                            ? "%s came with its invitation and may still be waiting for its answer: 'selvedge invite', without a name, goes on answering"
+                            ? ("%s has already used its invitation and may still be" + " waiting for the response; run 'selvedge invite'" + " without a name to resume serving it")
                                     .formatted(node)
-                            : "%s is enrolled already: to have it join anew, end its keys with 'selvedge revoke %s'"
+                            : ("%s is already enrolled; to let it join again, first" + " run 'selvedge revoke %s'")
                                     .formatted(node, node));
         }
         var random = new byte[SECRET_BYTES];
@@ -68,9 +73,7 @@ public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeK
     }
 
     /**
-     * The invitations of those of these nodes that have yet to join: the same ones while they
-     * stand, whoever was killed meanwhile. None for a node that a person has invited, or revoked
-     * and not {@link #readmit}ted.
+     * Returns invitations for those of the given nodes that have not joined yet, creating them as needed. The same invitations are returned until they expire, even after a restart. Skips nodes that an operator invited manually, and revoked nodes until {@link #readmit} is called.
      */
     public List<Invitation> keepInvited(Collection<String> nodes, Instant now) throws IOException {
         var authority = enrolment.authority();
@@ -108,7 +111,9 @@ public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeK
                 && authority.invitations().of(node).filter(it -> it.stands(now)).isEmpty();
     }
 
-    /** Known again to whoever has the authority's key, so that it is kept nowhere. */
+    /**
+     * Derives an invitation's secret from the authority's key, so that the secret does not have to be stored.
+     */
     private static Bytes secret(String key, String node, Instant until) {
         try {
             var mac = Mac.getInstance("HmacSHA256");
@@ -119,11 +124,13 @@ public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeK
                                     .formatted(node, until)
                                     .getBytes(StandardCharsets.UTF_8)));
         } catch (GeneralSecurityException impossible) {
-            throw new IllegalStateException("every JVM has HMAC", impossible);
+            throw new IllegalStateException("HmacSHA256 is not available in this JVM", impossible);
         }
     }
 
-    /** Has the tokens of a node that was revoked count again: those issued from now on. */
+    /**
+     * Allows a revoked node to join again with tokens that are issued from now on.
+     */
     public void readmit(String node, Instant now) throws IOException {
         var authority = enrolment.authority();
         enrolment.requireDeclared(enrolment.standing(), Set.of(node));
@@ -133,7 +140,9 @@ public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeK
         }
     }
 
-    /** What all machines may know. */
+    /**
+     * Returns the addresses and fingerprints that a host needs in order to join. They contain no secret.
+     */
     public JoinEndpoint entrance() throws IOException {
         var authority = enrolment.authority();
         return new JoinEndpoint(
@@ -145,7 +154,9 @@ public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeK
                 authority.caFingerprint());
     }
 
-    /** Where the manifests say that a node is reached. */
+    /**
+     * Returns the public addresses of a node according to the manifests.
+     */
     public static List<String> hosts(String node, Intent intent) {
         var declared = intent.nodes().get(node);
         return intent
@@ -157,7 +168,9 @@ public record InvitationIssuer(NodeEnrolment enrolment, List<String> askAt, IkeK
                 .toList();
     }
 
-    /** As it stands before a port. */
+    /**
+     * Formats an address for use in {@code host:port}, with brackets around an IPv6 address.
+     */
     public static String host(IpAddress address) {
         var text = address.toString();
         return text.contains(":") ? "[" + text + "]" : text;

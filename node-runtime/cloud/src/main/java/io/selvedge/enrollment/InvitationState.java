@@ -12,10 +12,9 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the authority keeps of an invitation: enough to know its secret again, and not the secret.
- *
- * @param usedBy the one key that it lets in, once somebody came with it
- * @param hasJoined whether that node said that it has its answer
+ * The authority's stored state of an invitation. It contains a hash of the secret, not the secret itself.
+ * @param usedBy the key of the first host that used the invitation, which is the only key accepted afterwards; null while the invitation is unused
+ * @param hasJoined whether the node has confirmed that it received the join response
  */
 public record InvitationState(
         String node,
@@ -27,7 +26,9 @@ public record InvitationState(
         return new InvitationState(node, Sha256.of(secret), until, null, false);
     }
 
-    /** Whether somebody may still come with it, or ask again. */
+    /**
+     * Returns whether the invitation can still be used for a first or repeated join request.
+     */
     public boolean stands(Instant now) {
         return !hasJoined && now.isBefore(until);
     }
@@ -36,16 +37,18 @@ public record InvitationState(
         return MessageDigest.isEqual(secretHash.toArray(), Sha256.of(secret).toArray());
     }
 
-    /** After a node with this key came; the same one may come again, and no other. */
+    /**
+     * Returns the state after a join request with the given key. The same key may retry, but any other key is rejected.
+     */
     InvitationState usedBy(RecordKey key, Instant now) throws JoinRefused {
         if (!now.isBefore(until)) {
             throw new JoinRefused(
-                    "this invitation ended at %s, and it is %s: have %s invited again, with 'selvedge invite %s'"
+                    ("this invitation expired at %s (the time is now %s); invite %s" + " again with 'selvedge invite %s'")
                             .formatted(until, now, node, node));
         }
         if (usedBy != null && !usedBy.equals(key)) {
             throw new JoinRefused(
-                    "this invitation was used already, by a machine with the key %.8s: if that is none of yours, end it with 'selvedge revoke %s'; then have %s invited again"
+                    ("this invitation was already used by a host with key %.8s. If" + " that host is not yours, run 'selvedge revoke %s'. Then invite" + " %s again")
                             .formatted(usedBy, node, node));
         }
         return new InvitationState(node, secretHash, until, key, hasJoined);

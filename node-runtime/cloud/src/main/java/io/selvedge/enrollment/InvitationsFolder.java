@@ -14,7 +14,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The invitations of an authority, a file for each node that was invited last under that name. */
+/**
+ * Stores an authority's invitations in a directory, with one file for the latest invitation of each node.
+ */
 public record InvitationsFolder(Path folder) {
     private static final String SUFFIX = ".invitation";
 
@@ -24,16 +26,18 @@ public record InvitationsFolder(Path folder) {
             return Optional.of(
                     InvitationState.parse(node, SecretFile.text(file, SecretFile.KEY_MAX)));
         } catch (NoSuchFileException none) {
-            return Optional.empty(); // Another process may end it at any time.
+            return Optional.empty(); // Another process may delete the invitation at any time.
         } catch (IllegalArgumentException damaged) {
             throw new IOException(
-                    "%s is damaged (%s): remove it, and invite %s again"
+                    "%s is corrupt (%s); remove the file and invite %s again"
                             .formatted(file, damaged.getMessage(), node),
                     damaged);
         }
     }
 
-    /** All, by the names of their nodes. */
+    /**
+     * Returns all invitations, by node name.
+     */
     public SortedMap<String, InvitationState> all() throws IOException {
         var all = new TreeMap<String, InvitationState>();
         if (Files.isDirectory(folder)) {
@@ -49,7 +53,9 @@ public record InvitationsFolder(Path folder) {
         return all;
     }
 
-    /** Takes the place of the one that the node had before. */
+    /**
+     * Stores an invitation, replacing the node's previous invitation.
+     */
     void put(InvitationState invited) throws IOException {
         AtomicFile.writeSecret(file(invited.node()), invited.text());
     }
@@ -58,7 +64,9 @@ public record InvitationsFolder(Path folder) {
         AtomicFile.delete(file(node));
     }
 
-    /** The right to answer those who were invited; null while another process has it. */
+    /**
+     * Acquires the lock for serving join requests. Returns null if another process has the lock.
+     */
     @Nullable FolderLock take() throws IOException {
         Files.createDirectories(folder);
         return FolderLock.tryTake(folder);

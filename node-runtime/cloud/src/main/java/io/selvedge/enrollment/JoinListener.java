@@ -24,8 +24,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers machines that were invited, or have a token, over HTTPS on a port of its own. No log
- * hears what they say, as there are secrets in it; why one was refused is kept.
+ * An HTTPS server, on a dedicated port, for join requests from hosts that have an invitation or a token. Requests are never logged, because they contain secrets. Only the reasons for rejections are logged.
  */
 public final class JoinListener implements AutoCloseable {
     private static final int OK = 200;
@@ -35,7 +34,9 @@ public final class JoinListener implements AutoCloseable {
     private static final int TOO_MANY = 429;
     private static final int UNAVAILABLE = 503;
 
-    /** For a request to arrive; short, as one that dawdles holds a connection. */
+    /**
+     * The timeout for receiving a request. It is short, because a slow client occupies a connection.
+     */
     private static final Duration REQUEST = Duration.ofSeconds(20);
 
     private final FolderLock right;
@@ -63,9 +64,8 @@ public final class JoinListener implements AutoCloseable {
     }
 
     /**
-     * Begins to answer; null while another process does.
-     *
-     * @param tls with the certificate whose key invitations name
+     * Starts the server. Returns null if another process is already serving join requests.
+     * @param tls the TLS context, whose certificate must have the key that invitations pin
      */
     public static @Nullable JoinListener open(
             InetSocketAddress address,
@@ -74,7 +74,7 @@ public final class JoinListener implements AutoCloseable {
             TokenAdmission tokens,
             InstantSource clock)
             throws IOException {
-        // Read once by the JDK's server, when the first of a process is made.
+        // The JDK reads these properties only once, when the process creates its first HTTP server.
         System.setProperty(
                 "jdk.httpserver.maxConnections",
                 String.valueOf(FloodLimits.MAX_ENROLL_CONNECTIONS));
@@ -100,7 +100,7 @@ public final class JoinListener implements AutoCloseable {
         } catch (IOException taken) {
             right.close();
             throw new IOException(
-                    "cannot listen on port %d (%s): name another"
+                    "cannot listen on port %d (%s); choose another port"
                             .formatted(address.getPort(), taken.getMessage()),
                     taken);
         }
@@ -132,18 +132,18 @@ public final class JoinListener implements AutoCloseable {
     private Reply reply(HttpExchange exchange) throws IOException {
         var from = exchange.getRemoteAddress().getAddress();
         if (guesses.areTooMany(from, clock.instant())) {
-            return new Reply(TOO_MANY, "too many wrong requests from here: wait a minute");
+            return new Reply(TOO_MANY, "too many failed requests from this address; try again in a minute");
         }
         byte[] body = exchange.getRequestBody().readNBytes(JoinRequest.SIZE_MAX + 1);
         try {
             if (body.length > JoinRequest.SIZE_MAX) {
-                throw new IllegalArgumentException("it is too long");
+                throw new IllegalArgumentException("the request is too large");
             }
             var request = JoinRequest.parse(new String(body, StandardCharsets.UTF_8));
             return reply(exchange, request, from);
         } catch (IllegalArgumentException wrong) {
             guesses.add(from, clock.instant());
-            return new Reply(WRONG, "this is no request to join: " + wrong.getMessage());
+            return new Reply(WRONG, "invalid join request: " + wrong.getMessage());
 
         } catch (IOException mayPass) {
             return new Reply(UNAVAILABLE, String.valueOf(mayPass.getMessage()));
@@ -162,7 +162,7 @@ public final class JoinListener implements AutoCloseable {
                     registrar.close(request);
                     yield new Reply(OK, "");
                 }
-                default -> new Reply(NOT_FOUND, "nothing is here");
+                default -> new Reply(NOT_FOUND, "not found");
             };
         } catch (JoinRefused refused) {
             var reason = String.valueOf(refused.getMessage());

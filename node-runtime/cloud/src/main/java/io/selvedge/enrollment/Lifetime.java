@@ -7,9 +7,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * How long the certificates of nodes last.
- *
- * @param span zero for no end
+ * The validity period of node certificates.
+ * @param span the validity period, from 10 seconds to 3650 days, or zero for certificates that never expire
  */
 public record Lifetime(Duration span) {
     private static final Duration MIN = Duration.ofSeconds(10);
@@ -19,7 +18,7 @@ public record Lifetime(Duration span) {
     public Lifetime {
         if (!span.isZero() && (span.compareTo(MIN) < 0 || span.compareTo(MAX) > 0)) {
             throw new IllegalArgumentException(
-                    "selvedge.node.authority.certificate-lifetime must be from 10s to 3650d, or 0 for no end");
+                    "selvedge.node.authority.certificate-lifetime must be between" + " 10s and 3650d, or 0 for no expiry");
         }
     }
 
@@ -28,10 +27,8 @@ public record Lifetime(Duration span) {
     }
 
     /**
-     * Whether one is to be renewed: between half and two thirds of its time, so that those who
-     * joined together do not stay together; at once when it would last longer than it may.
-     *
-     * @param lot any number that is drawn for it
+     * Returns whether a certificate is due for renewal. Renewal is due at a random point between one half and two thirds of the lifetime, so that nodes that joined together do not renew together. It is due immediately if the certificate would outlast the configured lifetime.
+     * @param lot an arbitrary number that selects the random point for this certificate
      */
     boolean isDue(Instant end, int lot, Instant now) {
         if (span.isZero()) {

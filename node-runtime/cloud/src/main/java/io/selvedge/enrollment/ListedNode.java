@@ -17,12 +17,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node by its name, and how far it has come.
- *
- * @param site empty when nothing says it
- * @param fabricAddress null without a grant
- * @param certificateUntil null when its certificate is not known here
- * @param recordKey that it is registered with; null without
+ * A node and its enrollment state, as listed by {@code selvedge nodes}.
+ * @param site the node's site, or empty if none is set
+ * @param fabricAddress the node's fabric address, or null if it has no grant
+ * @param certificateUntil the expiry time of the node's certificate, or null if the certificate is not stored here
+ * @param recordKey the node's registered record key, or null if it has none
  */
 public record ListedNode(
         String name,
@@ -37,16 +36,26 @@ public record ListedNode(
         roles = Collections.unmodifiableSortedSet(new TreeSet<>(roles));
     }
 
-    /** In the order in which a node goes through them. */
+    /**
+     * The enrollment states, in the order in which a node passes through them.
+     */
     public enum Stage {
-        /** The manifests have it, and nobody more. */
+        /**
+         * The node is only declared in the manifests.
+         */
         WANTED,
-        /** Some machine may still join under its name. */
+        /**
+         * The node has a pending invitation.
+         */
         INVITED,
-        /** It has keys, and the authority is yet to grant them. */
+        /**
+         * The node's keys are registered, but the authority has not issued a grant yet.
+         */
         ENROLLED,
         GRANTED,
-        /** Its last keys count no more. */
+        /**
+         * The node's latest keys are revoked.
+         */
         REVOKED;
 
         @Override
@@ -55,12 +64,16 @@ public record ListedNode(
         }
     }
 
-    /** SHA-256 over the IKE key, as certificates are told apart. */
+    /**
+     * Returns the SHA-256 fingerprint of the IKE key in hexadecimal, or null if the node has no keys.
+     */
     public @Nullable String ikeFingerprint() {
         return ikeKey == null ? null : Invitation.fingerprint(ikeKey).hex();
     }
 
-    /** Whether a text of at least eight digits is the beginning of one of its keys. */
+    /**
+     * Returns whether the text is a prefix, at least eight hex digits long, of the node's record key or IKE key fingerprint.
+     */
     public boolean hasKey(String hex) {
         return hex.length() >= 8
                 && Stream.of(

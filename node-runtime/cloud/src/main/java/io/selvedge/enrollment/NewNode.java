@@ -16,9 +16,13 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 
-/** A node whose folder is made here, to be carried over to its machine. */
+/**
+ * A node whose enrollment directory is being created on this host, to be copied to the node's own host afterwards.
+ */
 record NewNode(String name, NodeFolder folder) {
-    /** Mints its keys and registers them, or goes on where a crash ended that. */
+    /**
+     * Generates and registers the node's keys, or resumes an enrollment that was interrupted.
+     */
     static NewNode begin(String name, Path target, AuthorityFolder authority, SecureRandom random)
             throws IOException {
         var registrations = new RegistrationsFolder(authority.registrations());
@@ -39,7 +43,9 @@ record NewNode(String name, NodeFolder folder) {
         return folder.record().recordKey();
     }
 
-    /** Gives it all that it starts from, sees that a node can start from that, and names it. */
+    /**
+     * Writes the certificate and records that the node needs in order to start, verifies them, and renames the directory to its final name.
+     */
     void finish(NodeGrant grant, List<SignedRecord> published, AuthorityFolder authority)
             throws IOException {
         if (grant.roles().contains(Role.CLOUD)) {
@@ -53,7 +59,7 @@ record NewNode(String name, NodeFolder folder) {
                     Enrolment.recordsFor(name, published));
         } catch (IllegalArgumentException notBelieved) {
             throw new IOException(
-                    "no node would believe what %s says of %s: does the root's word in its file '%s' name this authority?"
+                    ("nodes would not trust the grant that authority %s issued for" + " %s; check that the trust bundle in its file '%s' lists this" + " authority")
                             .formatted(authority.folder(), name, AuthorityFolders.TRUST_FILE),
                     notBelieved);
         }
@@ -66,7 +72,7 @@ record NewNode(String name, NodeFolder folder) {
 
     private static IOException registered(String name) {
         return new IOException(
-                "%s is registered, so it has a folder: use that; if it is lost, or others saw it, end its keys with 'selvedge revoke %s', and enrol it again"
+                ("%s is already registered; use its existing enrollment directory." + " If that directory is lost or compromised, run 'selvedge revoke" + " %s' and enroll the node again")
                         .formatted(name, name));
     }
 }

@@ -32,17 +32,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the folders that nodes start from: mints their keys, registers them, and has the authority
- * decide. Whatever interrupts it, the same again goes on where it ended.
- *
- * @param manifests say which nodes there are; the authority's own folder where Kubernetes does
+ * Enrolls and revokes nodes. Enrollment generates a node's keys, registers them, obtains a grant from the authority and writes the node's enrollment directory. An interrupted operation resumes when it is repeated.
+ * @param manifests the directory of manifests that declare the nodes, or the authority directory if the nodes come from Kubernetes
  */
 public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssuer decisions) {
     /**
-     * What came of it.
-     *
-     * @param published all that the authority has published, for these nodes and others
-     * @param problems sentences that name what else is wrong and what to do
+     * The result of enrolling nodes.
+     * @param published all records that the authority has published, for these nodes and for others
+     * @param problems messages that describe other problems and how to fix them
      */
     public record Enrolled(
             List<NodeGrant> grants, List<SignedRecord> published, List<String> problems) {
@@ -53,12 +50,16 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
         }
     }
 
-    /** Whether a node's folder was begun, and is not whole yet. */
+    /**
+     * Returns whether the creation of a node's enrollment directory was started but not completed.
+     */
     public static boolean isBegun(Path folder) {
         return new SecretFolder(folder).isBegun();
     }
 
-    /** What the manifests want, of this authority's fabric. */
+    /**
+     * Reads the intent from the manifests. Fails if the manifests are rejected or belong to another fabric.
+     */
     public Intent intent() throws IOException {
         var intent =
                 switch (new FolderIntent(manifests).read()) {
@@ -69,7 +70,7 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
         var fabric = intent.fabric().cluster();
         if (!fabric.equals(authority.fabric())) {
             throw new IOException(
-                    "the Fabric in %s is named %s, and %s is an authority of %s: name the manifests of that, or make an authority for %s"
+                    ("the Fabric in %s is named %s, but authority %s belongs to" + " fabric %s; use the manifests of that fabric, or create an" + " authority for %s")
                             .formatted(
                                     manifests,
                                     fabric,
@@ -81,8 +82,7 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
     }
 
     /**
-     * The same as a running authority has it: what is wrong in the manifests is as it last was, and
-     * keeps nobody else from joining.
+     * Returns the intent as a running authority sees it. Invalid objects keep their last valid version, so they do not prevent other nodes from joining.
      */
     public Intent standing() throws IOException {
         var folder = new FolderIntent(manifests);
@@ -95,15 +95,14 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
             case IntentResult.Unreadable(var reason) -> throw new IOException(reason);
             case IntentResult.Refused _ when manifests.equals(authority.folder()) ->
                     throw new IOException(
-                            "nothing of the cluster counts yet, as its Fabric, Nodes and Communities have to be good once: 'selvedge status' says what is wrong");
+                            "the authority has not yet accepted a valid set of" + " Fabric, Node and Community objects from the cluster;" + " run 'selvedge status' to see the errors");
             case IntentResult.Refused(var errors) -> throw OfflineAuthority.refused(errors);
         };
     }
 
     /**
-     * Enrols nodes of the manifests.
-     *
-     * @param folders by the names of the nodes; none of them is there yet
+     * Enrolls nodes that the manifests declare.
+     * @param folders the enrollment directory to create for each node, by node name; none of them may exist yet
      */
     public Enrolled enrol(SortedMap<String, Path> folders) throws IOException {
         requireDeclared(intent(), folders.keySet());
@@ -117,14 +116,16 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
         }
     }
 
-    /** Only who is among the manifests can be granted anything. */
+    /**
+     * Fails unless the intent declares all given nodes, because only declared nodes can receive a grant.
+     */
     void requireDeclared(Intent intent, Set<String> nodes) throws IOException {
         var declared = intent.nodes().keySet();
         var unknown = new TreeSet<>(nodes);
         unknown.removeAll(declared);
         if (!unknown.isEmpty()) {
             throw new IOException(
-                    "%s declares no node %s, but %s: correct the name, or add the node"
+                    ("%s does not declare node %s (declared nodes: %s); correct the" + " name, or add the node to the manifests")
                             .formatted(
                                     manifests,
                                     String.join(", ", unknown),
@@ -143,9 +144,8 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
     }
 
     /**
-     * Has the authority decide about nodes that are registered.
-     *
-     * @param registered their names by their keys; the grants are in the order of the names
+     * Waits for the authority to issue grants for registered nodes. The returned grants are sorted by node name.
+     * @param registered the node names, by record key
      */
     Enrolled decide(SortedMap<RecordKey, String> registered) throws IOException {
         var decided =
@@ -162,7 +162,7 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
             var grant = granted.get(node.getKey());
             if (grant == null) {
                 throw new IOException(
-                        "the authority does not grant %s what it needs: %s"
+                        "the authority did not issue a grant for %s: %s"
                                 .formatted(node.getValue(), String.join("; ", decided.problems())));
             }
             grants.add(grant);
@@ -172,10 +172,8 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
     }
 
     /**
-     * Ends the keys of a node for good, and the invitation that it may have; its name, its place
-     * and its addresses stay, for when it joins with new keys.
-     *
-     * @return the record key that is revoked now; null when the node had none
+     * Permanently revokes the keys of a node and deletes its invitation. The node keeps its name, its entry in the manifests and its addresses, so that it can join again with new keys.
+     * @return the revoked record key, or null if the node had no keys
      */
     public @Nullable RecordKey revoke(String node) throws IOException {
         var registrations = new RegistrationsFolder(authority.registrations());
@@ -195,7 +193,9 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
         return keys.recordKey();
     }
 
-    /** Waits until the authority has said so, and makes room for other keys. */
+    /**
+     * Waits until the authority has published the revocation, then clears the registration so that new keys can be registered.
+     */
     void awaitRevoked(String node, RecordKey key) throws IOException {
         decisions.await(authority.with(manifests), records -> isOut(key, records));
         var registrations = new RegistrationsFolder(authority.registrations());
@@ -207,7 +207,9 @@ public record NodeEnrolment(AuthorityFolder authority, Path manifests, GrantIssu
         }
     }
 
-    /** Also when nobody was ever told of the key. */
+    /**
+     * Returns whether the key's revocation is published, or the key never had a published grant.
+     */
     private static boolean isOut(RecordKey key, List<SignedRecord> published) {
         return !grants(published).containsKey(key)
                 || published.stream()

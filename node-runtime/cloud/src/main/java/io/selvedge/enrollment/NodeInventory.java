@@ -21,12 +21,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is a node of the fabric, or is to be one, or was.
- *
- * @param registered what nodes are registered with
- * @param invited those whom invitations wait for
- * @param believed of all that the fabric holds
- * @param certificates the last that each node was given here
+ * Lists the current, future and revoked nodes of a fabric with their enrollment state.
+ * @param registered the registered keys of the nodes
+ * @param invited the names of the nodes that have a pending invitation
+ * @param believed the view derived from all stored records
+ * @param certificates the certificate that this authority most recently issued to each node
  */
 public record NodeInventory(
         Intent intent,
@@ -40,9 +39,8 @@ public record NodeInventory(
     }
 
     /**
-     * Reads it where the authority lives.
-     *
-     * @param held records of its cloud node
+     * Reads the inventory from the authority directory.
+     * @param held the records stored on the authority's cloud node
      */
     public static NodeInventory read(
             NodeEnrolment enrolment, Collection<SignedRecord> held, Instant now)
@@ -71,7 +69,9 @@ public record NodeInventory(
                 certificates);
     }
 
-    /** All of them, by name. */
+    /**
+     * Returns all nodes, sorted by name.
+     */
     public List<ListedNode> nodes() {
         var names = new TreeSet<>(intent.nodes().keySet());
         names.addAll(registered.byNode().keySet());
@@ -115,7 +115,9 @@ public record NodeInventory(
         return grant == null ? null : grant.payload();
     }
 
-    /** A revocation that was asked for is none before nodes believe it. */
+    /**
+     * Returns the node's grant if it is still trusted, or null. A requested revocation has no effect until it is published.
+     */
     private @Nullable NodeGrant unrevoked(String name) {
         return believed.grants().values().stream()
                 .map(grant -> grant.payload())

@@ -18,9 +18,8 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The authority decides here and now, over its journal: while no cloud node of it runs.
- *
- * @param localRoutes keep the fabric's own prefix away from what is in use
+ * Issues grants by running the authority in this process, directly on its journal. Works only while no cloud node is running the authority.
+ * @param localRoutes the prefixes already in use, which the fabric CIDR must not overlap
  */
 public record OfflineAuthority(JournalSettings journal, SortedSet<Cidr> localRoutes)
         implements GrantIssuer {
@@ -34,7 +33,9 @@ public record OfflineAuthority(JournalSettings journal, SortedSet<Cidr> localRou
         };
     }
 
-    /** The first, as manifests are corrected from the top. */
+    /**
+     * Returns an exception that reports the first manifest error and the number of other errors, because users fix manifests from the top.
+     */
     static IOException refused(Collection<ManifestError> errors) {
         int more = errors.size() - 1;
         return new IOException(
@@ -48,8 +49,7 @@ public record OfflineAuthority(JournalSettings journal, SortedSet<Cidr> localRou
         } catch (IOException refused) {
             if (refused.getCause() instanceof JournalException by && by.isInUse()) {
                 throw new IOException(
-                        "the authority runs, and decides by itself: add --from with the data-dir of"
-                                + " its cloud node",
+                        "the authority is running and has locked its journal; add" + " --from with the data-dir of its cloud node",
                         refused);
             }
             throw refused;

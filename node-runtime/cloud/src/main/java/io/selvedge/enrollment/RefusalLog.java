@@ -14,8 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who was not let in, and why: {@code refused.log} in the authority's folder, and the megabyte
- * before it. Thread-safe.
+ * Logs rejected join requests with their reasons to {@code refused.log} in the authority directory. The file is rotated at 1 MiB, and one older file is kept. Thread-safe.
  */
 final class RefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
@@ -27,7 +26,9 @@ final class RefusalLog {
         this.file = authority.folder().resolve("refused.log");
     }
 
-    /** A full disk lets nobody in, either. */
+    /**
+     * Appends an entry. A write failure, such as a full disk, is logged as a warning and does not affect the rejection.
+     */
     synchronized void add(Instant at, InetAddress from, String node, String reason) {
         var line =
                 "%s %s as %s: %.500s"
@@ -47,7 +48,7 @@ final class RefusalLog {
             Files.writeString(
                     file, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         } catch (IOException failed) {
-            LOG.warn("cannot write {}; refused: {}", file, line);
+            LOG.warn("failed to write to {}; rejected join request: {}", file, line);
         }
     }
 }

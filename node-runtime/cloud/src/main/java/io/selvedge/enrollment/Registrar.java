@@ -20,12 +20,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets nodes in that were invited: each invitation one, by its keys. What it decided is on disk
- * before it goes on, so whatever ends it, the same node that asks again gets the same answer, and
- * no other gets any.
+ * Processes join requests. Each invitation admits one node, identified by its keys.
+ * <p>Every decision is written to disk before the next step. After a crash, the same node therefore gets the same response when it retries, and all other nodes are rejected.
  */
 public final class Registrar {
-    /** For which a token counts as an invitation, so that what was interrupted can go on. */
+    /**
+     * The time for which a token acts as an invitation, so that an interrupted join can be resumed.
+     */
     private static final Duration TO_FINISH = Duration.ofHours(1);
 
     private final NodeEnrolment enrolment;
@@ -39,9 +40,8 @@ public final class Registrar {
     }
 
     /**
-     * Registers a node, waits for its grant, and gives it what it starts from.
-     *
-     * @throws JoinRefused when it may not join; any other failure may pass
+     * Registers an invited node, waits for its grant, and returns the certificates and records that it needs in order to start.
+     * @throws JoinRefused if the node may not join; any other failure may be temporary
      */
     JoinAnswer admit(JoinRequest request) throws IOException {
         invited(request);
@@ -50,8 +50,7 @@ public final class Registrar {
     }
 
     /**
-     * The same for who has a token, which becomes its invitation. The keys that the node had before
-     * are revoked first.
+     * Admits a node that presents a Kubernetes token, which then acts as its invitation. Any previous keys of the node are revoked first.
      */
     JoinAnswer admit(JoinRequest request, BoundToken token) throws IOException {
         var keys = keys(request);
@@ -62,7 +61,9 @@ public final class Registrar {
         return grant(request, keys);
     }
 
-    /** Gives the key whose revocation is due, if any. */
+    /**
+     * Marks the token as used. Returns the node's previous key if it must be revoked, or null otherwise.
+     */
     private @Nullable RecordKey spend(JoinRequest request, BoundToken token) throws IOException {
         var authority = enrolment.authority();
         var registrations = new RegistrationsFolder(authority.registrations());
@@ -78,7 +79,7 @@ public final class Registrar {
                             .after(token, registered.revoked(), next.revoked());
             if (registered.revoked().contains(key)) {
                 throw new JoinRefused(
-                        "the key %.8s of %s was revoked: remove the folder that it is in, and new ones are made"
+                        ("key %.8s of %s was revoked; remove the directory that" + " contains it, and retry to generate new keys")
                                 .formatted(key, node));
             }
             SpentTokens.read(authority, node).with(token, key, now).write(authority);
@@ -106,15 +107,20 @@ public final class Registrar {
                 Enrolment.recordsFor(request.node(), enrolled.published()));
     }
 
-    /** Refuses who expects another; null from versions that do not say. */
+    /**
+     * Rejects a client that expects a different CA.
+     * @param expected the CA fingerprint in hexadecimal, or null for client versions that do not send it
+     */
     void requireCa(@Nullable String expected) throws IOException {
         if (expected != null && !expected.equals(enrolment.authority().caFingerprint().hex())) {
             throw new JoinRefused(
-                    "the fabric has another CA by now: do 'selvedge invite' again, as before, and take what it prints");
+                    "the fabric's CA has changed; run the same 'selvedge invite'" + " command again and use its new output");
         }
     }
 
-    /** Takes a node's word that it has its answer: the invitation has done what it was for. */
+    /**
+     * Records a node's confirmation that it received the join response, which completes the invitation.
+     */
     void close(JoinRequest request) throws IOException {
         try (var _ = enrolment.authority().take()) {
             var invited = invited(request);
@@ -124,24 +130,28 @@ public final class Registrar {
         }
     }
 
-    /** Who does not know the secret learns nothing, not even whether the node was invited. */
+    /**
+     * Returns the invitation that matches the request's secret. Without the secret, a client cannot even find out whether the node was invited.
+     */
     private InvitationState invited(JoinRequest request) throws IOException {
         return invitations
                 .of(request.node())
                 .filter(invited -> invited.isSecret(request.secret()))
                 .orElseThrow(() ->
                         new JoinRefused(
-                                "no invitation of %s has this secret: it is mistyped, of another node, replaced by a later one, or ended; have the node invited again"
+                                ("no invitation for %s matches this secret; it may" + " be mistyped, meant for another node, replaced or" + " revoked. Invite the node again")
                                         .formatted(request.node())));
     }
 
-    /** Proven before the invitation is spent on them. */
+    /**
+     * Returns the keys in the request after verifying the proof of possession. This check runs before the invitation is used up.
+     */
     private NodeKeys keys(JoinRequest request) throws IOException {
         var authority = enrolment.authority();
         var asked = asked(request);
         if (!asked.name().equals(request.node()) || !asked.cluster().equals(authority.fabric())) {
             throw new JoinRefused(
-                    "the request for a certificate names %s of %s, and the invitation is for %s of %s"
+                    ("the certificate request is for node %s in fabric %s, but the" + " invitation is for node %s in fabric %s")
                             .formatted(
                                     asked.name(),
                                     asked.cluster(),
@@ -154,7 +164,7 @@ public final class Registrar {
                 asked.key(),
                 request.possession(),
                 new RecordVerifier())) {
-            throw new JoinRefused("the machine does not prove that the keys are its own");
+            throw new JoinRefused("the joining host did not prove that it owns its keys");
         }
         return new NodeKeys(request.recordKey(), asked.key(), request.possession());
     }
@@ -163,11 +173,13 @@ public final class Registrar {
         try {
             return CertificateRequest.read(request.certificateRequest());
         } catch (IllegalArgumentException wrong) {
-            throw new JoinRefused("refused: " + wrong.getMessage());
+            throw new JoinRefused("invalid certificate request: " + wrong.getMessage());
         }
     }
 
-    /** Of two that come at once with one invitation, the first is the node. */
+    /**
+     * Registers the keys. If two hosts use the same invitation concurrently, the first one wins.
+     */
     private void register(JoinRequest request, NodeKeys keys) throws IOException {
         var authority = enrolment.authority();
         var registrations = new RegistrationsFolder(authority.registrations());
@@ -179,7 +191,7 @@ public final class Registrar {
                 registrations.register(node, keys);
             } else if (!standing.recordKey().equals(keys.recordKey())) {
                 throw new JoinRefused(
-                        "%s was enrolled with other keys since it was invited: end those with 'selvedge revoke %s', and have it invited again"
+                        ("%s was enrolled with different keys after it was invited;" + " run 'selvedge revoke %s' and invite it again")
                                 .formatted(node, node));
             }
         }

@@ -25,12 +25,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Gives nodes new certificates when their {@link Lifetime} or a {@link CaRollover} asks for it.
- * What a node has confirmed is on disk, and all else is done again. Owned by one thread, which it
- * lets wait for nodes.
+ * Renews node certificates when their {@link Lifetime} or a {@link CaRollover} requires it. Only renewals that a node has confirmed are stored on disk, and all others are repeated. Not thread-safe; blocks while it waits for nodes.
  */
 public final class Renewer {
-    /** Each costs its node, and this one, some signatures. */
+    /**
+     * The maximum number of renewals per round. Each renewal costs several signature operations on both nodes.
+     */
     private static final int AT_ONCE = 32;
 
     private final AuthorityFolder authority;
@@ -42,7 +42,8 @@ public final class Renewer {
     private boolean isChecked;
 
     /**
-     * @param enrolment the folder of the node that this runs on
+     * Creates a renewer.
+     * @param enrolment the enrollment directory of the local node
      */
     public Renewer(
             AuthorityFolder authority,
@@ -57,10 +58,9 @@ public final class Renewer {
     }
 
     /**
-     * Renews what is due of those in reach, and ends a step of a rollover that all have made.
-     *
-     * @param granted all nodes of the fabric, as they are whenever it is asked
-     * @return why nodes that answered took nothing, by their names
+     * Renews the due certificates of reachable nodes, and advances a CA rollover if all nodes have completed its current step.
+     * @param granted supplies the current grants of all nodes in the fabric
+     * @return the responses of the nodes that rejected their renewal, by node name
      */
     public SortedMap<String, String> round(
             Supplier<List<NodeGrant>> granted, Predicate<String> inReach, Instant now)
@@ -79,7 +79,7 @@ public final class Renewer {
             rollover.requireBelievedBy(enrolment);
             isChecked = true;
         }
-        Collections.shuffle(due); // Who never answers keeps nobody from a turn.
+        Collections.shuffle(due); // Shuffle, so that unresponsive nodes cannot starve the others.
         var refusals =
                 due.isEmpty()
                         ? new TreeMap<String, String>()

@@ -11,11 +11,12 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 
 /**
- * The folder of a fabric's offline root: the key that says which authority every node believes. No
- * node has it; it is fetched when an authority is made or replaced.
+ * The directory with a fabric's offline root key, which determines the authorities that nodes trust. No node has this key. It is needed only to create or replace an authority.
  */
 public record RootFolder(Path folder) {
-    /** Makes the root of a new fabric. */
+    /**
+     * Generates the root key of a new fabric in a new directory.
+     */
     public static RootFolder make(Path folder, SecureRandom random) throws IOException {
         var made = SecretFolder.begin(folder);
         var keys = RecordKeys.generate(random);
@@ -25,12 +26,14 @@ public record RootFolder(Path folder) {
         return new RootFolder(folder);
     }
 
-    /** The file of the private key. */
+    /**
+     * Returns the path of the private key file.
+     */
     public Path key() {
         return folder.resolve("root.key");
     }
 
     public RecordSigner signer() throws IOException {
-        return RecordKeyFile.read(key(), "name the folder that 'enrol root' made");
+        return RecordKeyFile.read(key(), "specify the directory created by 'selvedge enroll root'");
     }
 }

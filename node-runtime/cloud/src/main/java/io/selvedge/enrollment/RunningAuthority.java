@@ -13,10 +13,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The authority runs, reads the same manifests and registrations, and decides by itself: what it
- * publishes is awaited in the records of a cloud node of this machine.
- *
- * @param dataDir of the cloud node
+ * Obtains grants from an authority that is already running and reads the same manifests and registrations. Polls the record store of a local cloud node until the expected records appear.
+ * @param dataDir the data directory of the cloud node
  */
 public record RunningAuthority(Path dataDir, Duration patience) implements GrantIssuer {
     private static final Duration PAUSE = Duration.ofMillis(250);
@@ -32,7 +30,7 @@ public record RunningAuthority(Path dataDir, Duration patience) implements Grant
             }
             if (System.nanoTime() - until > 0) {
                 throw new IOException(
-                        "the authority did not decide within %d s: see the log of its node whether it reads %s and %s, then do the same again"
+                        ("the authority did not publish the expected records within" + " %d s; check the log of its node to confirm that it reads" + " %s and %s, then run the command again")
                                 .formatted(
                                         patience.toSeconds(),
                                         folders.intent(),
@@ -42,7 +40,9 @@ public record RunningAuthority(Path dataDir, Duration patience) implements Grant
         }
     }
 
-    /** All that the cloud node holds. */
+    /**
+     * Returns all records that the cloud node stores.
+     */
     public List<SignedRecord> held() throws IOException {
         return RecordFile.peek(dataDir.resolve("records"), new RecordVerifier());
     }
@@ -52,7 +52,7 @@ public record RunningAuthority(Path dataDir, Duration patience) implements Grant
             Thread.sleep(PAUSE);
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while enrolling: do the same again", stopped);
+            throw new IOException("enrollment was interrupted; run the command again", stopped);
         }
     }
 }

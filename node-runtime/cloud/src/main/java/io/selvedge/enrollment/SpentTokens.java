@@ -18,11 +18,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The tokens by which machines joined under one name, and no secret of them. On disk they are a
- * line each: when, the uid of the Node, the token's id, the record key.
+ * The history of the tokens that hosts used to join under one node name. It contains no secrets. Each line of the file has the time, the Node UID, the token ID and the record key.
  */
 record SpentTokens(String node, List<Use> uses) {
-    /** Each revokes a key, which all nodes keep for good. */
+    /**
+     * The maximum number of token joins per node and day. Each join revokes a key, and all nodes store that revocation permanently.
+     */
     static final int A_DAY_MAX = 5;
 
     static final int FILE_MAX = 4 * 1024 * 1024;
@@ -35,7 +36,7 @@ record SpentTokens(String node, List<Use> uses) {
         private static Use parse(String line) {
             var words = line.split(" ", -1);
             if (words.length != 4) {
-                throw new IllegalArgumentException("a line has four words");
+                throw new IllegalArgumentException("expected four fields per line");
             }
             return new Use(Instant.parse(words[0]), words[1], words[2], RecordKey.ofHex(words[3]));
         }
@@ -52,7 +53,7 @@ record SpentTokens(String node, List<Use> uses) {
             return new SpentTokens(node, text.lines().map(Use::parse).toList());
         } catch (IllegalArgumentException | DateTimeParseException damaged) {
             throw new IOException(
-                    "%s is damaged (%s): remove it".formatted(file, damaged.getMessage()), damaged);
+                    "%s is corrupt (%s); remove the file".formatted(file, damaged.getMessage()), damaged);
         }
     }
 
@@ -61,7 +62,9 @@ record SpentTokens(String node, List<Use> uses) {
                 file(authority, node), uses.stream().map(Use::line).collect(Collectors.joining()));
     }
 
-    /** After a machine came with a token; the same one may come again, and no other. */
+    /**
+     * Returns the history after a join request with this token. The same key may reuse the token, but any other key is rejected.
+     */
     SpentTokens with(BoundToken token, RecordKey key, Instant now) throws JoinRefused {
         for (var use : uses) {
             if (use.token().equals(token.id())) {
@@ -69,14 +72,14 @@ record SpentTokens(String node, List<Use> uses) {
                     return this;
                 }
                 throw new JoinRefused(
-                        "this token was used already, at %s, by a machine with the key %.8s: if that is none of yours, end it with 'selvedge revoke %s'; else delete the pod, and the next has a new token"
+                        ("this token was already used at %s by a host with key %.8s." + " If that host is not yours, run 'selvedge revoke %s'." + " Otherwise delete the pod, so that its replacement gets a" + " new token")
                                 .formatted(use.at(), use.key(), node));
             }
         }
         if (uses.stream().filter(use -> Duration.between(use.at(), now).toDays() == 0).count()
                 >= A_DAY_MAX) {
             throw new JoinRefused(
-                    "%s joined by %d tokens within a day: keep its folder on the host, where it outlives pods; until tomorrow it needs an invitation"
+                    ("%s has reached the limit of %d token joins per day. Store its" + " enrollment directory on the host, so that it survives pod" + " restarts. To join before the limit resets, use an invitation")
                             .formatted(node, A_DAY_MAX));
         }
         var all = new ArrayList<>(uses);

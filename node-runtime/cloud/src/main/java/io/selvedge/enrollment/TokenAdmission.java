@@ -13,19 +13,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may join by a token: the edge or cloud agent that Kubernetes says it is bound to, while that
- * very Node is wanted.
- *
- * @param wanted the intent that counts now; null before there is any
+ * Decides whether a host may join with a Kubernetes token. The token must be bound to the joining edge or cloud agent, and that same Node object must still exist and be part of the intent.
+ * @param wanted supplies the intent in effect, or null if there is none yet
  */
 public record TokenAdmission(
         BoundToken.Review review, BoundToken.Nodes nodes, Supplier<@Nullable Intent> wanted) {
-    /** Where invitations alone count. */
+    /**
+     * Rejects all tokens, for nodes that accept only invitations.
+     */
     public static final TokenAdmission NONE =
             new TokenAdmission(
                     _ -> {
                         throw new JoinRefused(
-                                "this cloud node accepts no tokens: set selvedge.node.authority.tokens.accepted there");
+                                "token enrollment is disabled on this cloud node;" + " enable selvedge.node.authority.tokens.accepted in" + " its configuration");
                     },
                     _ -> null,
                     () -> null);
@@ -34,25 +34,25 @@ public record TokenAdmission(
         var token = review.of(new String(request.secret().toArray(), StandardCharsets.UTF_8));
         if (!token.node().equals(request.node())) {
             throw new JoinRefused(
-                    "this token is of %s, and gets nothing for %s"
+                    "this token is bound to node %s and cannot be used to join as %s"
                             .formatted(token.node(), request.node()));
         }
         if (!token.nodeUid().equals(nodes.uidOf(token.node()))) {
             throw new JoinRefused(
-                    "this token is of a Node %s that is gone (uid %s): one that was made anew needs a new token"
+                    ("this token is bound to Node %s with UID %s, which no longer" + " exists; a recreated Node needs a new token")
                             .formatted(token.node(), token.nodeUid()));
         }
         var intent = wanted.get();
         var node = intent == null ? null : intent.nodes().get(token.node());
         if (node == null) {
             throw new IOException(
-                    "the Node %s does not count, or not yet: see 'kubectl describe node %1$s', and do the same again"
+                    ("the authority has not accepted Node %s; check 'kubectl" + " describe node %1$s' and try again")
                             .formatted(token.node()));
         }
 
         if (node.roles().contains(Role.CLOUD)) {
             throw new JoinRefused(
-                    "%s is no edge, and cloud nodes join by invitation alone: label it %s, or do 'selvedge invite %1$s'"
+                    ("%s is not an edge, and cloud nodes can join only by" + " invitation; add the label %s, or run 'selvedge invite %1$s'")
                             .formatted(node.name(), NodeManifest.EDGE));
         }
         return token;

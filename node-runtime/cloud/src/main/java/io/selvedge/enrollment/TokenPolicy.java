@@ -16,12 +16,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which tokens of one name count. Who stole a machine has a kubelet that gets new ones: so none
- * does while a key of that name is revoked and nothing here says why that is harmless, as in a
- * folder that was rebuilt.
- *
- * @param from when the oldest may have been issued
- * @param harmless revoked keys that a token replaced, or that an operator has looked at
+ * Determines which tokens may be used to join under one node name.
+ * <p>The kubelet of a stolen host can still obtain new tokens. All tokens are therefore rejected while the node has a revoked key that this policy does not list as harmless, which is also the case after the authority directory was rebuilt.
+ * @param from the earliest accepted issue time of a token
+ * @param harmless the revoked keys that a token join replaced or that an operator has acknowledged
  */
 record TokenPolicy(Instant from, Set<RecordKey> harmless) {
     static final TokenPolicy NONE = new TokenPolicy(Instant.MAX, Set.of());
@@ -56,24 +54,27 @@ record TokenPolicy(Instant from, Set<RecordKey> harmless) {
     }
 
     /**
-     * Whether a machine may join without a person's word, though these keys of its name are
-     * revoked.
+     * Returns whether a host may join without operator approval, given the revoked keys of its node name.
      */
     boolean admits(Set<RecordKey> revoked) {
         return !equals(NONE) && harmless.containsAll(revoked);
     }
 
-    /** After a machine came with a token, and these keys are to be revoked for it. */
+    /**
+     * Checks a token against this policy, and returns the policy that applies after the join.
+     * @param revoked the node's revoked keys before the join
+     * @param revokedThen the node's revoked keys after the join
+     */
     TokenPolicy after(BoundToken token, Set<RecordKey> revoked, Set<RecordKey> revokedThen)
             throws JoinRefused {
         if (!admits(revoked)) {
             throw new JoinRefused(
-                    "%s was revoked, so its tokens count no more: once no stranger has its kubelet's credentials, do 'selvedge invite --tokens %1$s'"
+                    ("%s was revoked, so its tokens are rejected; make sure that its" + " kubelet credentials are not compromised, then run 'selvedge" + " invite --tokens %1$s'")
                             .formatted(token.node()));
         }
         if (token.issued().isBefore(from)) {
             throw new JoinRefused(
-                    "this token is of %s, and %s was let in anew at %s: take a later one"
+                    ("this token was issued at %s, but %s can join only with tokens" + " issued at %s or later; use a newer token")
                             .formatted(token.issued(), token.node(), from));
         }
         return new TokenPolicy(token.issued(), revokedThen);

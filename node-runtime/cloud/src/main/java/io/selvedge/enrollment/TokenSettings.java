@@ -8,15 +8,14 @@ import io.selvedge.node.settings.NodeSettings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a cloud node lets edges in by their tokens, documented in {@code reference.conf}.
- *
- * @param serviceAccount whose tokens count, as {@code namespace:name}
+ * The settings for admitting edges with Kubernetes service account tokens. They are documented in {@code reference.conf}.
+ * @param serviceAccount the service account whose tokens are accepted, as {@code namespace:name}
  */
 public record TokenSettings(
         AuthorityFolder authority, ApiAccess access, int port, String serviceAccount) {
     /**
-     * Null where none are accepted; an {@link IllegalArgumentException} names a setting that is
-     * wrong.
+     * Reads the settings. Returns null if token enrollment is disabled.
+     * @throws IllegalArgumentException if a setting is invalid; the message names the setting
      */
     public static @Nullable TokenSettings of(
             NodeSettings node, @Nullable AuthorityFolders folders) {
@@ -26,12 +25,12 @@ public record TokenSettings(
         }
         if (folders == null || folders.cluster() == null) {
             throw new IllegalArgumentException(
-                    "selvedge.node.authority.tokens are accepted by the node that has intent.kubernetes: set that, or switch them off here");
+                    "selvedge.node.authority.tokens.accepted requires" + " intent.kubernetes; set intent.kubernetes, or disable tokens" + " on this node");
         }
         var account = config.getString("authority.tokens.service-account");
         if (!account.matches("[^:]+:[^:]+")) {
             throw new IllegalArgumentException(
-                    "selvedge.node.authority.tokens.service-account is '%s': write \"namespace:name\""
+                    ("invalid selvedge.node.authority.tokens.service-account '%s':" + " use the format \"namespace:name\"")
                             .formatted(account));
         }
         return new TokenSettings(
@@ -41,7 +40,9 @@ public record TokenSettings(
                 account);
     }
 
-    /** What tokens have to be made for: so none of them opens an API server, or another fabric. */
+    /**
+     * Returns the audience that join tokens must have. A dedicated audience makes the tokens useless for the API server and for other fabrics.
+     */
     public static String audience(String fabric) {
         return "selvedge.io/" + fabric;
     }

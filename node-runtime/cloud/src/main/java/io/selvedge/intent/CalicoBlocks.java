@@ -15,8 +15,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Where Calico has the pods of cloud nodes. Its blocks are facts and no wishes, so none is refused;
- * they come and go without anybody's word, so none ends a node.
+ * The Calico IPAM blocks that contain the pod addresses of cloud nodes. Blocks are observed state rather than desired state, so they are never rejected. Calico adds and removes blocks on its own, so a block never causes the removal of a node.
  */
 final class CalicoBlocks {
     private final EffectiveObjects objects;
@@ -31,7 +30,9 @@ final class CalicoBlocks {
         this.isThere = !blocks.isEmpty() || !objects.all(OfPool.class).isEmpty();
     }
 
-    /** Whether there is any Calico, which gives a node its first block with its first pod. */
+    /**
+     * Returns whether the cluster has any Calico IPPool or block. A node may still have no block, because Calico allocates a node's first block with its first pod.
+     */
     boolean isThere() {
         return isThere;
     }
@@ -45,7 +46,9 @@ final class CalicoBlocks {
         return cidrs;
     }
 
-    /** Refuses an edge that comes where a block was before. */
+    /**
+     * Rejects a new or changed edge whose pod CIDR overlaps an existing Calico block. Any other overlap between an edge and a block is only reported.
+     */
     void checkEdges(OverlapIndex nodes) {
         for (var block : blocks) {
             var own = new Claim(block, block.cidr());
@@ -63,7 +66,9 @@ final class CalicoBlocks {
         }
     }
 
-    /** Those that lie where edges are given theirs, as of an IPPool that was disabled late. */
+    /**
+     * Reports each Calico block that overlaps a pod pool of the Fabric, for example a block of an IPPool that was disabled too late.
+     */
     void sayMisfits(OfFabric fabric) {
         for (var pool : fabric.podPools()) {
             var other = new Claim(fabric, new Located<>(pool.value().cidr(), pool.place()));

@@ -24,13 +24,19 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What the nodes that count make of the cloud's network, and what that makes of them. */
+/**
+ * Derives the cloud network settings from the accepted Nodes, and determines each node's roles, pod CIDRs and cloud access under the cloud's CNI.
+ */
 final class CloudAssembly {
 
-    /** Bytes that the settings' one record has for prefixes and addresses. */
+    /**
+     * The space for cloud prefixes and addresses in the fabric settings record, in bytes.
+     */
     private static final int ROOM = 12 * 1024;
 
-    /** Bytes around each of them there, at most. */
+    /**
+     * The maximum encoding overhead of one prefix or address in the fabric settings record, in bytes.
+     */
     private static final int FRAME = 7;
 
     private final EffectiveObjects objects;
@@ -38,7 +44,9 @@ final class CloudAssembly {
     private final List<OfNode> nodes;
     private final Map<IpAddress, Long> claims;
 
-    /** Also those whose Nodes are refused, and stay as they were in all else. */
+    /**
+     * The names of the nodes that are denied access to the cloud. The denial applies even if the Node is rejected and its last valid version is used for everything else.
+     */
     private final Set<String> closed = new HashSet<>();
 
     CloudAssembly(EffectiveObjects objects, OfFabric fabric, Declared.Whole read) {
@@ -57,8 +65,7 @@ final class CloudAssembly {
     }
 
     /**
-     * Beside another CNI every node of the cloud runs Selvedge, and few are trusted with the
-     * authority.
+     * Returns a node's effective roles. If the cloud uses another CNI, every cloud node runs Selvedge, so a cloud node is only an agent unless it is labelled to run the authority.
      */
     SortedSet<Role> roles(OfNode node) {
         var roles = node.node().roles();
@@ -96,9 +103,8 @@ final class CloudAssembly {
                 objects.say(
                         node.place()
                                 .error(
-                                        node.title()
-                                                + " has no address in Calico's overlay, so its pods reach no edge",
-                                        "wait until Calico runs there; its IPPool needs an ipipMode or a vxlanMode"));
+                                        node.title() + " has no address in the Calico overlay, so its pods" + " cannot reach any edge",
+                                        "wait until Calico runs on this node, and make sure" + " that the IPPool sets ipipMode or vxlanMode"));
             }
             if (!own.isEmpty() && node.node().roles().contains(Role.CONNECTOR)) {
                 sayTaken(own);
@@ -111,8 +117,7 @@ final class CloudAssembly {
     }
 
     /**
-     * Whole pools, for Calico lends addresses and blocks come and go; and the blocks of one that
-     * was disabled.
+     * Returns the cloud's pod ranges under Calico. Whole IPPools are used, because Calico adds and removes blocks and lends addresses between nodes. The remaining blocks of disabled IPPools are also included.
      */
     private SortedSet<Cidr> pools() {
         var pools = new TreeSet<Cidr>();
@@ -130,7 +135,9 @@ final class CloudAssembly {
         return Cidr.common(pools, Located.values(fabric.clusterCidrs()));
     }
 
-    /** A connector takes the first address of each cluster CIDR that it has none of. */
+    /**
+     * Reports an error if Calico may assign a connector's address to a pod. A connector uses the first address of each cluster CIDR in which it has no pod CIDR.
+     */
     private void sayTaken(SortedSet<Cidr> connectors) {
         var pools = List.copyOf(pools());
         fabric.clusterCidrs().stream()
@@ -141,9 +148,9 @@ final class CloudAssembly {
                         objects.say(
                                 cluster.place()
                                         .error(
-                                                "the connector takes %s, which Calico may give to a pod"
+                                                ("the connector uses address %s, which Calico may" + " also assign to a pod")
                                                         .formatted(cluster.value().base()),
-                                                "name one cluster CIDR that holds all IPPools, or one that begins before this")));
+                                                "specify one cluster CIDR that contains all" + " IPPools, or a cluster CIDR that starts before" + " this address")));
     }
 
     private CloudNetwork fitting(SortedSet<Cidr> pods, SortedMap<IpAddress, IpAddress> hosts) {
@@ -154,9 +161,9 @@ final class CloudAssembly {
             objects.say(
                     fabric.place()
                             .error(
-                                    "%d prefixes and %d node addresses of the cloud are more than edges can be told, so the last are left out"
+                                    ("the cloud has %d pod prefixes and %d node" + " addresses, which do not fit in the fabric" + " settings, so the last ones are not sent to edges")
                                             .formatted(pods.size(), hosts.size()),
-                                    "narrow spec.nodeCIDRs.cloud, and give the cloud's nodes pod CIDRs that lie side by side"));
+                                    "narrow spec.nodeCIDRs.cloud, and assign adjacent" + " pod CIDRs to the cloud nodes"));
         }
         while (size > ROOM) {
             size -=
@@ -171,14 +178,18 @@ final class CloudAssembly {
         return address.bytes().size() + FRAME;
     }
 
-    /** Sites have the same LANs: what two nodes have is neither's. */
+    /**
+     * Returns the host addresses that belong to this node only. Different sites may use the same LAN range, so an address that two nodes report is ignored for both.
+     */
     private SortedSet<IpAddress> addresses(OfNode node) {
         return claimed(node)
                 .filter(address -> claims.getOrDefault(address, 0L) == 1)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** A kubelet may say anything of its node, so the Fabric has to agree. */
+    /**
+     * Returns the node's reported addresses that are within the Fabric's node CIDRs. A kubelet can report any address, so other addresses are not trusted.
+     */
     private Stream<IpAddress> claimed(OfNode node) {
         var ranges = fabric.nodeCidrs();
         return node.node().cloudAccess().addresses().stream()

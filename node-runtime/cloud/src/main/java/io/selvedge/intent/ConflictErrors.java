@@ -10,7 +10,9 @@ import io.selvedge.model.Cidr;
 import io.selvedge.model.IpAddress;
 import java.util.List;
 
-/** What people are told of objects that do not fit together. */
+/**
+ * Creates the error messages for manifest objects that conflict with each other.
+ */
 final class ConflictErrors {
     private ConflictErrors() {}
 
@@ -18,60 +20,62 @@ final class ConflictErrors {
         return extra instanceof OfFabric
                 ? extra.place()
                         .error(
-                                "a second Fabric; the first is at " + first.place().brief(),
-                                "keep exactly one")
+                                "duplicate Fabric; the first Fabric is at " + first.place().brief(),
+                                "declare exactly one Fabric")
                 : extra.place()
                         .error(
-                                "%s is declared already, at %s"
+                                "%s is already declared at %s"
                                         .formatted(extra.title(), first.place().brief()),
-                                "remove one of the two or give it another name");
+                                "remove or rename one of the two objects");
     }
 
     static ManifestError noFabric(String source) {
         return new SourceLocation(source, 1, 1, "")
                 .error(
-                        "has no Fabric document",
-                        "add one: apiVersion selvedge.io/v1alpha1, kind Fabric");
+                        "no Fabric is declared",
+                        "add a manifest with apiVersion selvedge.io/v1alpha1 and" + " kind Fabric");
     }
 
     static ManifestError sameUid(OfNode node, OfNode before) {
         return node.place()
                 .error(
-                        "%s has the uid of %s, at %s"
+                        "%s has the same uid as %s, declared at %s"
                                 .formatted(node.title(), before.title(), before.place().brief()),
-                        "remove metadata.uid from the one that was copied");
+                        "remove metadata.uid from the copied manifest");
     }
 
     static ManifestError overlap(Claim claim, Claim other) {
         return claim.cidr()
                 .place()
                 .error(
-                        "%s overlaps %s of %s, at %s"
+                        "%s overlaps %s of %s, declared at %s"
                                 .formatted(
                                         claim.cidr().value(),
                                         other.cidr().value(),
                                         other.owner().title(),
                                         other.owner().place().brief()),
-                        "give them ranges of their own");
+                        "use ranges that do not overlap");
     }
 
     static ManifestError unfit(OfFabric fabric, OfNode node) {
         return fabric.place()
                 .error(
-                        "%s, at %s, has no pod CIDR any more that would lie in this Fabric"
+                        ("this Fabric would leave %s, declared at %s, without a" + " valid pod CIDR")
                                 .formatted(node.title(), node.place().brief()),
-                        "keep the clusterCIDRs and podPools that nodes use, or change these first");
+                        "retain the clusterCIDRs and podPools that nodes use, or" + " change those nodes first");
     }
 
     static ManifestError sameAddress(Located<IpAddress> address, OfService before) {
         return address.place()
                 .error(
-                        "%s is the address of %s, at %s"
+                        "address %s is already used by %s, declared at %s"
                                 .formatted(address.value(), before.title(), before.place().brief()),
-                        "give each service one of its own");
+                        "assign a unique address to each service");
     }
 
-    /** One error for all, as they have one cause. */
+    /**
+     * Returns one error for all services whose addresses are outside the Fabric's service CIDRs, because they share one cause.
+     */
     static ManifestError outOfReach(FabricCidrCheck room, List<OfService> services) {
         var first = services.getFirst();
         var outside =
@@ -81,9 +85,9 @@ final class ConflictErrors {
         return room.fabric()
                 .place()
                 .error(
-                        "%d services have an address outside of every service CIDR of this Fabric, as %s with %s"
+                        ("%d services have an address outside the service CIDRs of" + " this Fabric, for example %s with %s")
                                 .formatted(services.size(), first.title(), outside),
-                        "add their range to spec.serviceCIDRs");
+                        "add the range of these addresses to spec.serviceCIDRs");
     }
 
     static ManifestError elsewhere(
@@ -91,36 +95,36 @@ final class ConflictErrors {
         return isKnown
                 ? member.place()
                         .error(
-                                "%s is of Cluster %s, to which there are no tunnels yet"
+                                ("member %s belongs to Cluster %s, but tunnels to" + " other clusters are not supported yet")
                                         .formatted(member.value(), cluster),
-                                "take it out until there are")
+                                "remove the member")
                 : member.place()
                         .error(
-                                "%s is of cluster %s, but this fabric is %s"
+                                ("member %s belongs to cluster %s, but this fabric" + " is named %s")
                                         .formatted(member.value(), cluster, own),
-                                "write %s.NODE".formatted(own));
+                                "use the form %s.NODE".formatted(own));
     }
 
     static ManifestError connectorGone(Located<String> node) {
         return node.place()
                 .error(
-                        "Node %s is gone, and stays as it was while it is named here"
+                        ("Node %s was deleted, but its last valid version remains in" + " use because it is listed as a connector")
                                 .formatted(node.value()),
-                        "take it out of spec.connectors too");
+                        "also remove the node from spec.connectors");
     }
 
     static ManifestError unresolved(Located<String> host) {
         return host.place()
                 .error(
-                        "%s has no address that other nodes could reach".formatted(host.value()),
-                        "correct the name, or what the resolver of this machine says of it");
+                        ("host name %s does not resolve to an address that other" + " nodes can reach").formatted(host.value()),
+                        "correct the host name, or check the DNS resolver of this host");
     }
 
     static ManifestError overlapsOwnAddresses(Located<Cidr> range, Cidr own) {
         return range.place()
                 .error(
-                        "%s overlaps %s, where the nodes of the Fabric have their own addresses"
+                        ("%s overlaps the fabric CIDR %s, which contains the nodes'" + " fabric addresses")
                                 .formatted(range.value(), own),
-                        "choose another range");
+                        "choose a different range");
     }
 }

@@ -21,36 +21,48 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What one document of a manifest declares, valid by itself, with the places of its fields. */
+/**
+ * The object that one manifest document declares, with the source locations of its fields. A declaration is valid on its own but has not been checked against other declarations.
+ */
 public sealed interface Declaration {
-    /** What it declares, as {@code Node edge1}. */
+    /**
+     * Returns the object's kind and name for use in messages, such as {@code Node edge1}.
+     */
     String title();
 
     SourceLocation place();
 
-    /** What it says, without where: equal for two that declare the same. */
+    /**
+     * Returns the declared values without their source locations. Two declarations with the same values have equal content.
+     */
     Object content();
 
-    /** The host names that it gives as public addresses. */
+    /**
+     * Returns the DNS host names that the object specifies as public addresses.
+     */
     default Stream<String> hosts() {
         return Stream.of();
     }
 
-    /** What may stand once in a source. */
+    /**
+     * Returns the key that identifies the object. Each key may be declared only once in a source.
+     */
     default String key() {
         return title();
     }
 
-    /** The key of an object by its kind and name; a Fabric is one, however it is called. */
+    /**
+     * Returns the key of the object with the given kind and name. All Fabric objects share one key, because only one Fabric may exist.
+     */
     static String key(String kind, String name) {
         return kind.equals("Fabric") ? kind : kind + " " + name;
     }
 
     /**
-     * A node.
+     * The declaration of a Node.
      *
-     * @param node with the public addresses that are written as such
-     * @param publicHosts names of more
+     * @param node the node, with only those public addresses that are IP literals
+     * @param publicHosts the DNS host names of additional public addresses
      */
     record OfNode(
             NodeIntent node,
@@ -61,8 +73,7 @@ public sealed interface Declaration {
             implements Declaration {
 
         /**
-         * Flannel goes by what Kubernetes gives a node. Calico pays no heed to that; of its own,
-         * one address is the node's.
+         * Returns the node's pod CIDRs under the given CNI. Flannel uses the CIDRs that Kubernetes assigns. Calico ignores those CIDRs, so a cloud node has only its overlay tunnel addresses, and an edge has only the CIDRs in FabEdge's annotation.
          */
         List<Located<Cidr>> podCidrsUnder(Cni cni) {
             if (cni == Cni.FLANNEL && !marks.given().isEmpty()) {
@@ -99,22 +110,27 @@ public sealed interface Declaration {
     }
 
     /**
-     * What a node says that counts beside another CNI only.
+     * The labels and annotations of a Node that matter only if the cloud uses another CNI.
      *
-     * @param authority whether it is to be more than a cloud agent
-     * @param subnets whether its pod CIDRs are those of FabEdge's annotation
-     * @param given by Kubernetes, where that annotation stands in their place
-     * @param tunnels the addresses of its ends of Calico's overlay
+     * @param authority whether the node runs the authority instead of being only a cloud agent
+     * @param subnets whether the node's pod CIDRs come from FabEdge's annotation
+     * @param given the pod CIDRs that Kubernetes assigned, if that annotation overrides them
+     * @param tunnels the node's tunnel addresses in the Calico overlay
      */
     record Marks(boolean authority, boolean subnets, List<Cidr> given, List<IpAddress> tunnels) {
         public static final Marks NONE = new Marks(false, false, List.of(), List.of());
     }
 
-    /** Where the addresses of nodes may lie by which pods of the other side reach them. */
+    /**
+     * The allowed ranges for the host addresses of cloud nodes and of edges. Pods on the other side of the fabric can reach a host only at an address in these ranges.
+     */
     record NodeCidrs(List<Cidr> cloud, List<Cidr> edges) {
         public static final NodeCidrs NONE = new NodeCidrs(List.of(), List.of());
     }
 
+/**
+     * The declaration of a Community, with its members in the form {@code cluster.node}.
+     */
     record OfCommunity(String name, SourceLocation place, List<Located<String>> members)
             implements Declaration {
         @Override
@@ -128,6 +144,9 @@ public sealed interface Declaration {
         }
     }
 
+/**
+     * The declaration of the Fabric, which contains the fabric-wide settings.
+     */
     record OfFabric(
             String cluster,
             SourceLocation place,
@@ -173,10 +192,10 @@ public sealed interface Declaration {
     }
 
     /**
-     * A service of Kubernetes; one without addresses is known by its pods alone.
+     * The declaration of a Kubernetes Service. A headless service has no cluster IPs and is reached only through its pods.
      *
-     * @param spec without pods, which may listen on other ports: their EndpointSlice says so
-     * @param prefers its {@code trafficDistribution}: a node, a zone, or all
+     * @param spec the service without its pods; their target ports may differ and come from the EndpointSlices
+     * @param prefers the service's {@code trafficDistribution}: same node, same zone, or no preference
      */
     record OfService(
             ServiceSpec spec,
@@ -196,11 +215,11 @@ public sealed interface Declaration {
     }
 
     /**
-     * Some of the pods that belong to a service: Kubernetes cuts them in slices.
+     * The declaration of a Kubernetes EndpointSlice, which lists some of the pods of a service.
      *
-     * @param service as {@code namespace/name}
-     * @param ports on which they listen, by the names of the service's ports
-     * @param podsByNode as {@link io.selvedge.model.Intent.ServiceIntent} has them
+     * @param service the service, as {@code namespace/name}
+     * @param ports the ports that the pods listen on, by service port name
+     * @param podsByNode the pods by node name, as in {@link io.selvedge.model.Intent.ServiceIntent}
      */
     record OfEndpoints(
             String id,
@@ -229,7 +248,9 @@ public sealed interface Declaration {
         }
     }
 
-    /** Of which addresses Kubernetes gives services theirs (KEP-1880); two may overlap. */
+    /**
+     * The declaration of a Kubernetes ServiceCIDR (KEP-1880), from which cluster IPs are allocated. ServiceCIDRs may overlap each other.
+     */
     record OfServiceCidr(String name, SourceLocation place, List<Located<Cidr>> cidrs)
             implements Declaration {
         @Override
@@ -243,7 +264,9 @@ public sealed interface Declaration {
         }
     }
 
-    /** Another cluster, and where its pods and services are. */
+    /**
+     * The declaration of another cluster, with the CIDRs of its pods and services.
+     */
     record OfCluster(String name, SourceLocation place, List<Located<Cidr>> cidrs)
             implements Declaration {
         @Override
@@ -258,9 +281,9 @@ public sealed interface Declaration {
     }
 
     /**
-     * Of which addresses Calico gives nodes their blocks.
+     * The declaration of a Calico IPPool, from which Calico allocates address blocks to nodes.
      *
-     * @param cidr null for one that it gives nobody anything of
+     * @param cidr the pool's range, or null if Calico allocates nothing from the pool
      */
     record OfPool(String name, SourceLocation place, @Nullable Located<Cidr> cidr)
             implements Declaration {
@@ -276,9 +299,9 @@ public sealed interface Declaration {
     }
 
     /**
-     * Addresses that Calico gives to the pods of one node.
+     * The declaration of a Calico IPAMBlock, which contains the addresses for the pods of one node.
      *
-     * @param node empty while it is nobody's
+     * @param node the name of the node, or empty if the block is not assigned to a node
      */
     record OfBlock(String name, SourceLocation place, String node, Located<Cidr> cidr)
             implements Declaration {
@@ -293,7 +316,9 @@ public sealed interface Declaration {
         }
     }
 
-    /** Belongs to the lab, which reads it itself. */
+    /**
+     * A Lab document. Intent assembly ignores it, because the lab tool reads it directly.
+     */
     record OfLab(String name, SourceLocation place) implements Declaration {
         @Override
         public String title() {
@@ -307,17 +332,19 @@ public sealed interface Declaration {
     }
 
     /**
-     * A connector, as a Fabric names it.
+     * An entry in the connector list of a Fabric.
      *
-     * @param publicHosts names of more addresses
-     * @param publicPort of them all; 0 for that of the Fabric
+     * @param publicHosts the DNS host names of additional public addresses
+     * @param publicPort the port at all public addresses, or 0 for the Fabric's default port
      */
     record Connector(
             Located<String> node,
             List<IpAddress> publicAddresses,
             List<Located<String>> publicHosts,
             int publicPort) {
-        /** Whether at some address or name only their ports tell them apart. */
+        /**
+         * Returns whether two connectors share a public address or host name and differ only in their ports.
+         */
         public boolean isBehindTheAddressOf(Connector other) {
             return publicPort != other.publicPort
                     && !(Collections.disjoint(publicAddresses, other.publicAddresses)

@@ -5,9 +5,13 @@ package io.selvedge.intent;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a source says is wanted: single objects, none of them held against another yet. */
+/**
+ * The result of reading an intent source: the individual declared objects, not yet checked against each other, or the reason why the source could not be read.
+ */
 public sealed interface Declared {
-    /** All that the source holds. */
+    /**
+     * The complete content of an intent source: its valid declarations and its rejected objects.
+     */
     record Whole(List<Declaration> declarations, List<Rejection> rejections) implements Declared {
         public Whole {
             declarations = List.copyOf(declarations);
@@ -21,14 +25,18 @@ public sealed interface Declared {
                     parts.stream().flatMap(part -> part.rejections.stream()).toList());
         }
 
-        /** The Fabric, Nodes and Communities alone: no error of others can end a node. */
+        /**
+         * Returns only the Fabric, Node and Community objects, so that an error in another kind of object cannot remove a node.
+         */
         public Whole vital() {
             return new Whole(
                     declarations.stream().flatMap(Whole::vital).toList(),
                     rejections.stream().filter(each -> isVital(each.key())).toList());
         }
 
-        /** Of Calico it counts that it is there. */
+        /**
+         * Retains a declaration only if it is essential. A Calico IPPool is retained without its CIDR, because only the presence of Calico matters.
+         */
         private static Stream<Declaration> vital(Declaration declaration) {
             return declaration instanceof Declaration.OfPool(var name, var place, _)
                     ? Stream.of(new Declaration.OfPool(name, place, null))
@@ -42,15 +50,14 @@ public sealed interface Declared {
     }
 
     /**
-     * There was nothing that could be taken as a whole: no folder, no manifests, no end of change.
+     * Indicates that no consistent snapshot of the source could be read, for example because the directory is missing, has no manifests, or changes continuously.
      */
     record Unreadable(String reason) implements Declared {}
 
     /**
-     * Something that is wrong by itself: an object, or a part of one that counts without it.
+     * An object that is invalid on its own, or an invalid part of an object that is otherwise accepted.
      *
-     * @param key of the object, as {@link Declaration#key}; empty when nobody can tell which one it
-     *     is, and it may be any that its file held
+     * @param key the object's {@link Declaration#key}; empty if the object cannot be identified, in which case it may be any object that the file previously declared
      */
     record Rejection(String key, ManifestError error) {}
 }

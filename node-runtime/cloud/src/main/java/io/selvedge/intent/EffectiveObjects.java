@@ -15,8 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The objects that stand while an intent is made of them: each as it is declared, or as it last was
- * when that is refused.
+ * Tracks which version of each manifest object is in effect while an intent is assembled: the declared version, or the last valid version if the declared version is rejected.
  */
 final class EffectiveObjects {
     static final String FABRIC = Declaration.key("Fabric", "");
@@ -27,7 +26,9 @@ final class EffectiveObjects {
     private final Set<String> refused = new HashSet<>();
     private int refusals;
 
-    /** Set when something that cannot be told is missing: others may name it in vain. */
+    /**
+     * Whether an object that cannot be identified may be missing. If so, unresolved references are not reported, because they may point to that object.
+     */
     private boolean incomplete;
 
     EffectiveObjects(String source, Declared.Whole read, LastGood last) {
@@ -88,7 +89,9 @@ final class EffectiveObjects {
         errors.add(ConflictErrors.declaredTwice(extra, first));
     }
 
-    /** A fabric cannot be without one: what it was goes on until there is another. */
+    /**
+     * Falls back to the last valid Fabric if none is declared, because a fabric cannot run without its Fabric object.
+     */
     private void addLostFabric(String source) {
         var before = last.objects().get(FABRIC);
         if (before != null) {
@@ -99,15 +102,16 @@ final class EffectiveObjects {
         }
     }
 
-    /** Null when there is none by this key. */
+    /**
+     * Returns the effective declaration with the given key, or null if there is none.
+     */
     @Nullable Declaration get(String key) {
         var object = standing.get(key);
         return object == null ? null : object.declaration();
     }
 
     /**
-     * All of a kind. Those that did not change come first: so who changed is the one who comes too
-     * late.
+     * Returns the effective declarations of one kind. Unchanged declarations come first, so that the changed declaration is the one rejected in a conflict.
      */
     <T extends Declaration> List<T> all(Class<T> kind) {
         var all =
@@ -122,7 +126,9 @@ final class EffectiveObjects {
                 .toList();
     }
 
-    /** Puts what the object was in its place, when that is something else; else it is out. */
+    /**
+     * Rejects a declaration and falls back to the object's last valid version. If there is no different earlier version, the object is dropped.
+     */
     void refuse(Declaration declaration, ManifestError error) {
         var key = declaration.key();
         errors.add(error);
@@ -136,7 +142,9 @@ final class EffectiveObjects {
         }
     }
 
-    /** Of two that do not fit together, refuses the one that changed, or else the first. */
+    /**
+     * Rejects one of two conflicting declarations: the second if only the second has changed, otherwise the first.
+     */
     void refuseEither(
             Declaration one, ManifestError ofOne, Declaration other, ManifestError ofOther) {
         if (isAsBefore(one) && !isAsBefore(other)) {
@@ -146,7 +154,9 @@ final class EffectiveObjects {
         }
     }
 
-    /** Brings back what is gone, if it was there and was not refused already. */
+    /**
+     * Restores the last valid version of a deleted object, unless the object has already been rejected. Returns whether the object was restored.
+     */
     boolean bringBack(String key, ManifestError error) {
         var before = last.objects().get(key);
         if (before == null || standing.containsKey(key) || !refused.add(key)) {
@@ -158,22 +168,30 @@ final class EffectiveObjects {
         return true;
     }
 
-    /** How often something was refused so far. */
+    /**
+     * Returns the number of rejections so far.
+     */
     int refusals() {
         return refusals;
     }
 
-    /** Whether it is declared now as it last was. */
+    /**
+     * Returns whether a declaration has the same content as the object's last valid version.
+     */
     boolean isAsBefore(Declaration declaration) {
         return last.holds(declaration);
     }
 
-    /** Whether the object is other than it last was, and that can stand in for it. */
+    /**
+     * Returns whether the object has a last valid version that differs from this declaration and can replace it.
+     */
     boolean canFallBack(Declaration declaration) {
         return last.objects().containsKey(declaration.key()) && !isAsBefore(declaration);
     }
 
-    /** Whether nothing was found wrong with it yet. */
+    /**
+     * Returns whether a declaration is still in effect, which means that it has not been rejected.
+     */
     boolean stands(Declaration declaration) {
         return declaration.equals(get(declaration.key()));
     }
@@ -182,19 +200,25 @@ final class EffectiveObjects {
         errors.add(error);
     }
 
-    /** What one object lacks others name in vain: its own error says enough. */
+    /**
+     * Reports an unresolved reference, unless the referenced object may be missing because of an error that is already reported.
+     */
     void sayUnlessKnown(String missing, ManifestError error) {
         if (!incomplete && !refused.contains(missing)) {
             errors.add(error);
         }
     }
 
-    /** All that is wrong, sorted. */
+    /**
+     * Returns all errors, sorted by source location.
+     */
     List<ManifestError> errors() {
         return List.copyOf(errors);
     }
 
-    /** What stands, to be the last that was good. */
+    /**
+     * Returns the effective objects, for use as the last valid versions in the next assembly.
+     */
     LastGood good() {
         return new LastGood(standing, last.hosts());
     }

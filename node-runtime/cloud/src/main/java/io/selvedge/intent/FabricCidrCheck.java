@@ -12,9 +12,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The prefixes of a Fabric, and whether those of its nodes lie in them. */
+/**
+ * Validates the CIDRs of a Fabric, and checks that the pod CIDRs of its nodes are within them.
+ */
 record FabricCidrCheck(OfFabric fabric) {
-    /** What is wrong with the Fabric's own. */
+    /**
+     * Returns the errors in the Fabric's own CIDRs and pod pools.
+     */
     List<ManifestError> faults() {
         var faults = new ArrayList<ManifestError>();
         var seen = new ArrayList<Located<Cidr>>();
@@ -35,8 +39,8 @@ record FabricCidrCheck(OfFabric fabric) {
             faults.add(
                     fabric.place()
                             .error(
-                                    "beside Calico, edges have their pod CIDRs from spec.podPools, and there is none",
-                                    "add one that overlaps no IPPool"));
+                                    "spec.podPools is empty, but edges need it for" + " their pod CIDRs when the cloud uses Calico",
+                                    "add a pod pool that does not overlap any Calico IPPool"));
         }
         Stream.concat(fabric.nodeCidrs().cloud().stream(), fabric.nodeCidrs().edges().stream())
                 .filter(nodes -> all.stream().anyMatch(other -> other.value().overlaps(nodes)))
@@ -44,9 +48,8 @@ record FabricCidrCheck(OfFabric fabric) {
                         faults.add(
                                 fabric.place()
                                         .error(
-                                                nodes
-                                                        + " of spec.nodeCIDRs has addresses of pods, services or the fabric",
-                                                "name no more than where the nodes are")));
+                                                nodes + " in spec.nodeCIDRs overlaps a cluster CIDR, a" + " service CIDR or the fabric CIDR",
+                                                "list only the ranges that contain the nodes' host" + " addresses")));
         return faults;
     }
 
@@ -64,7 +67,9 @@ record FabricCidrCheck(OfFabric fabric) {
         }
     }
 
-    /** Why there is none for a node's pods. */
+    /**
+     * Returns the errors in a node's pod CIDRs: a pod CIDR is missing or outside the Fabric's ranges.
+     */
     List<ManifestError> misfits(OfNode node) {
         var podCidrs = node.podCidrsUnder(fabric.cni());
         boolean isGivenSome = !fabric.podPools().isEmpty() && node.isEdge();
@@ -73,9 +78,7 @@ record FabricCidrCheck(OfFabric fabric) {
                     node.place()
                             .error(
                                     node.title() + " has no pod CIDR yet",
-                                    "add spec.podCIDRs, as [10.244.1.0/24], or wait until"
-                                            + " Kubernetes does; edges get theirs from"
-                                            + " spec.podPools of the Fabric where it has some"));
+                                    "set spec.podCIDRs, for example to [10.244.1.0/24]," + " or wait until Kubernetes assigns a pod CIDR; an" + " edge gets its pod CIDR from spec.podPools if the" + " Fabric defines any"));
         }
         if (fabric.cni() == Cni.CALICO && node.isEdge()) {
             return podCidrs.stream()
@@ -85,15 +88,16 @@ record FabricCidrCheck(OfFabric fabric) {
                     .map(cidr ->
                             cidr.place()
                                     .error(
-                                            cidr.value()
-                                                    + " lies in none of the Fabric's podPools, and all else is Calico's",
-                                            "remove the annotation, and the edge is given one"))
+                                            cidr.value() + " is outside the Fabric's podPools, and Calico" + " manages all other pod addresses",
+                                            "remove the annotation so that the edge gets a pod" + " CIDR from a pod pool"))
                     .toList();
         }
         return podCidrs.stream().filter(cidr -> !holds(cidr.value())).map(this::outside).toList();
     }
 
-    /** Whether a service can be reached by this address. */
+    /**
+     * Returns whether a service address is within one of the Fabric's service CIDRs.
+     */
     boolean reaches(IpAddress address) {
         return fabric.serviceCidrs().stream().anyMatch(cidr -> cidr.value().contains(address));
     }
@@ -105,9 +109,8 @@ record FabricCidrCheck(OfFabric fabric) {
     private ManifestError outside(Located<Cidr> cidr) {
         return cidr.place()
                 .error(
-                        "%s lies outside every cluster CIDR of the Fabric".formatted(cidr.value()),
-                        "choose one inside them, or add to spec.clusterCIDRs at "
-                                + fabric.place().brief());
+                        "%s is outside the cluster CIDRs of the Fabric".formatted(cidr.value()),
+                        "choose a range within a cluster CIDR, or extend" + " spec.clusterCIDRs at " + fabric.place().brief());
     }
 
     private static @Nullable Located<Cidr> overlapping(
@@ -121,8 +124,8 @@ record FabricCidrCheck(OfFabric fabric) {
     private static ManifestError overlap(Located<Cidr> cidr, Located<Cidr> other) {
         return cidr.place()
                 .error(
-                        "%s overlaps %s of %s"
+                        "%s overlaps %s in %s"
                                 .formatted(cidr.value(), other.value(), other.place().field()),
-                        "give them ranges of their own");
+                        "use ranges that do not overlap");
     }
 }

@@ -9,13 +9,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a fabric keeps for life. Its entity takes no intent that says otherwise, so such a Fabric is
- * refused alone and before: else nothing would count beside it, not even a revocation.
+ * Validates the Fabric settings that cannot change after creation: the name and the fabric CIDR.
  *
- * @param fabricCidr null while the fabric has none yet
+ * <p>The Fabric entity rejects a whole intent that changes these settings, which would also block unrelated changes such as key revocations. This check therefore rejects only the Fabric object, before the intent is assembled.
+ *
+ * @param fabricCidr the fabric CIDR, or null if none has been chosen yet
  */
 public record ImmutableFields(String cluster, @Nullable Cidr fabricCidr) {
-    /** The same objects, with a Fabric refused that cannot be this one. */
+    /**
+     * Returns the declared objects, with the Fabric rejected if it conflicts with the immutable settings.
+     */
     public Declared.Whole check(Declared.Whole declared) {
         var good = new ArrayList<Declaration>();
         var rejections = new ArrayList<>(declared.rejections());
@@ -30,7 +33,9 @@ public record ImmutableFields(String cluster, @Nullable Cidr fabricCidr) {
         return new Declared.Whole(good, rejections);
     }
 
-    /** With what others give out of a prefix that the authority chose, and no manifest names. */
+    /**
+     * Adds an error for each range of another cluster, Kubernetes or Calico that overlaps a fabric CIDR that the authority chose automatically.
+     */
     public IntentResult check(IntentResult reading) {
         if (fabricCidr != null
                 && reading instanceof IntentResult.Loaded(var wanted, var errors, var good)
@@ -46,9 +51,9 @@ public record ImmutableFields(String cluster, @Nullable Cidr fabricCidr) {
         if (!fabric.cluster().equals(cluster)) {
             return fabric.place()
                     .error(
-                            "the Fabric is named %s, but this authority publishes for %s"
+                            "the Fabric is named %s, but this authority manages fabric %s"
                                     .formatted(fabric.cluster(), cluster),
-                            "name it so again, or enrol a new fabric");
+                            "restore the original name, or enroll a new fabric");
         }
         var own = fabricCidr;
         var asked = fabric.fabricCidr();
@@ -58,9 +63,9 @@ public record ImmutableFields(String cluster, @Nullable Cidr fabricCidr) {
         if (asked != null && !asked.value().equals(own)) {
             return asked.place()
                     .error(
-                            "is %s, but this fabric's addresses have been of %s since it began"
+                            ("the value is %s, but the fabric was created with %s," + " which cannot be changed")
                                     .formatted(asked.value(), own),
-                            "write that, or enrol a new fabric");
+                            "restore the original value, or enroll a new fabric");
         }
         return Stream.concat(fabric.clusterCidrs().stream(), fabric.serviceCidrs().stream())
                 .filter(range -> range.value().overlaps(own))

@@ -31,18 +31,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins what a source declares into an intent. An object that is wrong is refused alone, and what
- * it last was stands in for it; of two that do not fit together, the one that changed is refused.
- * Pure.
+ * Assembles the declared manifest objects into an intent (the desired state of the fabric). An invalid object is rejected individually, and its last valid version is used instead. If two objects conflict, the object that changed is rejected. Assembly has no side effects.
  *
- * <p>Each round holds all against each other and refuses some, until a round refuses none: that
- * ends, as an object falls from what it is to what it was, and then out.
+ * <p>Validation runs in rounds until a round rejects nothing. It always terminates, because an object can only fall back to its last valid version and then be dropped.
  */
 public final class IntentAssembly {
-    /** The label of a Kubernetes Node that makes it a connector. */
+    /**
+     * The label that marks a Kubernetes Node as a connector.
+     */
     public static final String CONNECTOR_LABEL = "node-role.kubernetes.io/connector";
 
-    /** FabEdge's name for a cluster's connectors among the members of a Community. */
+    /**
+     * The member name that FabEdge uses in a Community to refer to all connectors of a cluster.
+     */
     private static final String ANY_CONNECTOR = "connector";
 
     private final EffectiveObjects objects;
@@ -50,8 +51,7 @@ public final class IntentAssembly {
     private final Memory memory;
 
     /**
-     * Spares one who assembles again and again the services that are as they were. Owned by one
-     * thread.
+     * Caches assembled services, so that repeated assemblies skip unchanged services. Not thread-safe.
      */
     public static final class Memory {
         private final Memo<ServicePods.Sources, ServiceIntent> services = new Memo<>();
@@ -64,17 +64,18 @@ public final class IntentAssembly {
     }
 
     /**
-     * Assembles what a source declares: {@link IntentResult.Loaded}, or {@link
-     * IntentResult.Refused} when there is no Fabric that can stand.
+     * Assembles an intent from the objects of a source. Returns {@link IntentResult.Loaded}, or {@link IntentResult.Refused} if there is no valid Fabric with a usable connector.
      *
-     * @param source how errors name it when no single place is to blame
-     * @param last with the addresses that host names have now
+     * @param source the name of the source, for errors that have no specific location
+     * @param last the last valid objects, with the current addresses of DNS host names
      */
     public static IntentResult assemble(String source, Declared.Whole read, LastGood last) {
         return assemble(source, read, last, new Memory());
     }
 
-    /** The same, whatever is remembered. */
+    /**
+     * Assembles an intent using a cache of services. The cache does not affect the result.
+     */
     public static IntentResult assemble(
             String source, Declared.Whole read, LastGood last, Memory memory) {
         var objects = new EffectiveObjects(source, read, last);
@@ -110,7 +111,9 @@ public final class IntentAssembly {
         }
     }
 
-    /** Whether the Fabric was refused, and is again what it last was. */
+    /**
+     * Returns whether the Fabric was rejected and replaced with its last valid version.
+     */
     private boolean isBack(OfFabric fabric) {
         return objects.canFallBack(fabric) && !objects.stands(fabric);
     }
@@ -147,18 +150,20 @@ public final class IntentAssembly {
                             service,
                             service.place()
                                     .error(
-                                            "nodePort %d is that of %s, at %s"
+                                            "nodePort %d is already used by %s, declared at %s"
                                                     .formatted(
                                                             port.nodePort(),
                                                             before.title(),
                                                             before.place().brief()),
-                                            "give it another"));
+                                            "choose a different nodePort"));
                 }
             }
         }
     }
 
-    /** Refuses what changed so that the connector is none any more; what is new counts less. */
+    /**
+     * Rejects the change that made a connector unusable: a changed Fabric if there is one, otherwise the deletion or change of the connector's Node.
+     */
     private void checkConnector(OfFabric fabric, Connector connector) {
         var error = fault(connector);
         if (error == null) {
@@ -175,22 +180,24 @@ public final class IntentAssembly {
         }
     }
 
-    /** Why a connector cannot be used; null when it can. */
+    /**
+     * Returns the error that makes a connector unusable, or null if the connector is valid.
+     */
     private @Nullable ManifestError fault(Connector connector) {
         var name = connector.node();
         var node = node(name.value());
         if (node == null) {
             return name.place()
                     .error(
-                            "no Node is named " + name.value(),
-                            "add its manifest or correct the name");
+                            "Node " + name.value() + " does not exist",
+                            "add a manifest for the Node or correct the name");
         }
         if (!isConnector(node)) {
             return name.place()
                     .error(
-                            "Node %s, at %s, is not a connector"
+                            "Node %s, declared at %s, is not a connector"
                                     .formatted(name.value(), node.place().brief()),
-                            "give it the label " + CONNECTOR_LABEL);
+                            "label the Node with " + CONNECTOR_LABEL);
         }
         return addresses(connector.publicAddresses(), connector.publicHosts()).isEmpty()
                 ? ConflictErrors.unresolved(connector.publicHosts().getFirst())
@@ -217,7 +224,9 @@ public final class IntentAssembly {
         return List.copyOf(all);
     }
 
-    /** What counts by now; the references to what does not are left out, and said. */
+    /**
+     * Builds the intent from the accepted objects. References to missing or rejected objects are omitted and reported as errors.
+     */
     private IntentResult reading(OfFabric fabric, Declared.Whole read) {
         var connectors = new TreeMap<String, List<IpAddress>>();
         for (var connector : fabric.connectors()) {
@@ -272,7 +281,7 @@ public final class IntentAssembly {
     }
 
     /**
-     * Those that can be reached: by an address in the Fabric's prefixes, or by their name alone.
+     * Returns the services that the fabric can serve: headless services, and services with a cluster IP in one of the Fabric's service CIDRs.
      */
     private SortedMap<String, ServiceIntent> services(OfFabric fabric) {
         var room = new FabricCidrCheck(fabric);
@@ -304,7 +313,9 @@ public final class IntentAssembly {
         return services;
     }
 
-    /** A connector is reached as the Fabric says, whatever its Node does. */
+    /**
+     * Returns a node's public port. For a connector, the port in the Fabric overrides the port in the Node.
+     */
     private static int publicPort(OfFabric fabric, NodeIntent node) {
         return fabric.connectors().stream()
                 .filter(connector -> connector.node().value().equals(node.name()))
@@ -350,8 +361,8 @@ public final class IntentAssembly {
                         Declaration.key("Node", node),
                         member.place()
                                 .error(
-                                        "no Node is named " + node,
-                                        "add its manifest or take %s out"
+                                        "Node " + node + " does not exist",
+                                        "add a manifest for the Node or remove member %s"
                                                 .formatted(member.value())));
             }
         }

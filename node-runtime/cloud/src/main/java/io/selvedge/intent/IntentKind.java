@@ -7,7 +7,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A kind of objects that intent is made of, as Kubernetes names it; the Fabric first. */
+/**
+ * A kind of Kubernetes object from which the intent is built. The Fabric is declared first.
+ */
 public enum IntentKind implements ApiKind {
     FABRIC("selvedge.io", "v1alpha1", "Fabric", "fabrics", Life.SELDOM_ENDS),
     NODE("", "v1", "Node", "nodes", Life.SELDOM_ENDS),
@@ -27,11 +29,17 @@ public enum IntentKind implements ApiKind {
     private final String plural;
     private final Life life;
 
-    /** How much the end of many at once says. */
+    /**
+     * The rate at which objects of a kind are normally deleted, which determines whether a mass deletion is suspicious.
+     */
     private enum Life {
-        /** It may be a mistake. */
+        /**
+         * Objects are rarely deleted, so a mass deletion may be a mistake.
+         */
         SELDOM_ENDS,
-        /** Whole namespaces go, and programs clean up: that is a day's work. */
+        /**
+         * Mass deletions are routine, for example when a namespace is deleted or a controller cleans up.
+         */
         COMES_AND_GOES
     }
 
@@ -43,28 +51,38 @@ public enum IntentKind implements ApiKind {
         this.life = life;
     }
 
-    /** Those without which there is no fabric; of Services nobody hears then. */
+    /**
+     * Returns all kinds except Service and EndpointSlice, for a fabric that does not handle Services.
+     */
     public static Set<IntentKind> withoutServices() {
         return EnumSet.complementOf(EnumSet.of(SERVICE, ENDPOINTS));
     }
 
-    /** Whether many of them may end at once without anybody's word. */
+    /**
+     * Returns whether many objects of this kind may be deleted at once without confirmation.
+     */
     public boolean comesAndGoes() {
         return life == Life.COMES_AND_GOES;
     }
 
-    /** Whether its objects have their names within a namespace. */
+    /**
+     * Returns whether objects of this kind belong to a namespace.
+     */
     @Override
     public boolean isNamespaced() {
         return this == SERVICE || this == ENDPOINTS;
     }
 
-    /** Whether a cluster may do without the kind, and get it later. */
+    /**
+     * Returns whether the kind is optional: a cluster may lack it and install it later.
+     */
     public boolean mayBeMissing() {
         return group.equals(CALICO) || this == SERVICE_CIDR;
     }
 
-    /** Whether the fabric cannot go on without a word of them. */
+    /**
+     * Returns whether the fabric cannot proceed without permission to read this kind.
+     */
     public boolean isVital() {
         return this == FABRIC || this == NODE || this == COMMUNITY;
     }
@@ -74,19 +92,25 @@ public enum IntentKind implements ApiKind {
         return group.isEmpty() ? version : group + "/" + version;
     }
 
-    /** As manifests say it, {@code Node}. */
+    /**
+     * Returns the kind as written in manifests, such as {@code Node}.
+     */
     @Override
     public String title() {
         return title;
     }
 
-    /** As paths and kubectl say it, {@code nodes}. */
+    /**
+     * Returns the resource name used in API paths and by kubectl, such as {@code nodes}.
+     */
     @Override
     public String plural() {
         return plural;
     }
 
-    /** As no other is called, {@code fabrics.selvedge.io}. */
+    /**
+     * Returns the fully qualified resource name, such as {@code fabrics.selvedge.io}.
+     */
     public String fullName() {
         return group.isEmpty() ? plural : plural + "." + group;
     }

@@ -5,13 +5,15 @@ package io.selvedge.intent;
 import io.selvedge.model.Intent;
 import java.util.List;
 
-/** What came of reading the intent. Only {@link Loaded} may change anything. */
+/**
+ * The result of reading and assembling the intent. Only a {@link Loaded} result may change the fabric.
+ */
 public sealed interface IntentResult {
     /**
-     * An intent, and what of its source does not count.
+     * A successfully assembled intent, with the errors for any objects that were rejected.
      *
-     * @param errors sorted by file and line
-     * @param good what the intent is made of
+     * @param errors the errors, sorted by file and line
+     * @param good the objects that the intent was assembled from
      */
     record Loaded(Intent intent, List<ManifestError> errors, LastGood good)
             implements IntentResult {
@@ -20,7 +22,9 @@ public sealed interface IntentResult {
         }
     }
 
-    /** No intent can be made of the manifests; sorted by file and line. */
+    /**
+     * Indicates that no intent could be assembled from the manifests. The errors are sorted by file and line.
+     */
     record Refused(List<ManifestError> errors) implements IntentResult {
         public Refused {
             errors = errors.stream().sorted().toList();
@@ -28,16 +32,20 @@ public sealed interface IntentResult {
     }
 
     /**
-     * There was nothing that could be taken as a whole: no folder, no manifests, no end of change.
+     * Indicates that no consistent snapshot of the source could be read, for example because the directory is missing, has no manifests, or changes continuously.
      */
     record Unreadable(String reason) implements IntentResult {}
 
-    /** What does not count; nothing when there was nothing to read. */
+    /**
+     * Returns the errors in the manifests, or an empty list if the source could not be read.
+     */
     default List<ManifestError> errors() {
         return List.of();
     }
 
-    /** The same, but refused where anything is wrong. */
+    /**
+     * Returns this result, or a {@link Refused} result if a loaded intent has any errors.
+     */
     default IntentResult orNothing() {
         return this instanceof Loaded(_, var errors, _) && !errors.isEmpty()
                 ? new Refused(errors)

@@ -5,15 +5,14 @@ package io.selvedge.intent;
 import java.util.function.Consumer;
 
 /**
- * A place that intent comes from: a folder of manifests, or the Kubernetes API.
+ * A source of the fabric's desired state: a directory of manifests, or the Kubernetes API.
  *
- * <p>Once started, a source tells its listener what is declared first, and then each time that it
- * differs; calls never overlap, and none begins after {@link #close} returned. The listener keeps
- * the last that was good: a source never repeats it, and never invents a deletion when it cannot
- * read.
+ * <p>After it is started, a source calls its listener with the declared objects, and again after every change. Calls never overlap, and no call starts after {@link #close} has returned. The listener is responsible for remembering the last valid objects. A source never resends them, and never reports a read failure as a deletion.
  */
 public interface IntentSource extends AutoCloseable {
-    /** Begins; at most once. */
+    /**
+     * Starts watching the source and notifying the listener. Call this method at most once.
+     */
     void start(Consumer<Declared> listener);
 
     @Override

@@ -9,10 +9,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What an intent was last made of: it stands in for what is refused now.
+ * The objects from which the last intent was assembled. If a new version of an object is rejected, the version stored here is used instead.
  *
- * @param objects by {@link Declaration#key}
- * @param hosts the addresses of host names
+ * @param objects the objects, by {@link Declaration#key}
+ * @param hosts the resolved addresses of each DNS host name
  */
 public record LastGood(
         SortedMap<String, KeptObject> objects, SortedMap<String, List<IpAddress>> hosts) {
@@ -24,18 +24,22 @@ public record LastGood(
     }
 
     /**
-     * An object that counts.
+     * An accepted manifest object and the file that declared it.
      *
-     * @param file in which its source declared it
+     * @param file the file in which the source declared the object
      */
     public record KeptObject(String file, Declaration declaration) {}
 
-    /** The same objects, where names have these addresses. */
+    /**
+     * Returns a copy with the same objects and the given addresses of DNS host names.
+     */
     public LastGood with(SortedMap<String, List<IpAddress>> addresses) {
         return new LastGood(objects, addresses);
     }
 
-    /** Whether it is declared now as it was; where it stands does not matter. */
+    /**
+     * Returns whether the stored version of an object has the same content as the given declaration, ignoring source locations.
+     */
     boolean holds(Declaration declaration) {
         var before = objects.get(declaration.key());
         return before != null

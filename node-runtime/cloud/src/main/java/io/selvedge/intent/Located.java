@@ -7,7 +7,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** A value together with the place that declares it. */
+/**
+ * A value from a manifest, together with its source location for error messages.
+ */
 public record Located<T>(T value, SourceLocation place) {
     /** Returns the values in their natural order, without locations and duplicates. */
     public static <T extends Comparable<T>> SortedSet<T> values(Collection<Located<T>> located) {

@@ -5,13 +5,14 @@ package io.selvedge.intent;
 import java.util.Comparator;
 
 /**
- * One reason why manifests are refused, and what to do about it. Lines and columns count from 1;
- * what was never a text has none.
+ * A validation error in a manifest, with its location and a suggested fix. Lines and columns start at 1, and are 0 if the object was not read from a text file.
  */
 public record ManifestError(
         String file, int line, int column, String field, String problem, String fix)
         implements Comparable<ManifestError> {
-    /** Stands in a fix for the name of the cluster, which one object does not know. */
+    /**
+     * A placeholder for the cluster name in a suggested fix. The name is unknown while a single object is parsed and is substituted later.
+     */
     public static final String CLUSTER = "CLUSTER";
 
     private static final Comparator<ManifestError> ORDER =

@@ -6,19 +6,25 @@ import io.selvedge.model.Cidr;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Prefixes that may not overlap each other, with their owners: neighbours in order suffice. */
+/**
+ * A sorted index of non-overlapping CIDRs and their owners. Because the entries never overlap, a new CIDR only has to be compared with its two neighbours.
+ */
 final class OverlapIndex {
     private final EffectiveObjects objects;
     private final TreeMap<Cidr, Claim> claims = new TreeMap<>();
 
-    /** A prefix, and who has it. */
+    /**
+     * A CIDR and the manifest object that declares it.
+     */
     record Claim(Declaration owner, Located<Cidr> cidr) {}
 
     OverlapIndex(EffectiveObjects objects) {
         this.objects = objects;
     }
 
-    /** Adds a prefix; when it overlaps one that is held, one of the two owners is refused. */
+    /**
+     * Adds a CIDR to the index. If the CIDR overlaps an existing entry, one of the two owners is rejected instead.
+     */
     void claim(Declaration owner, Located<Cidr> cidr) {
         var claim = new Claim(owner, cidr);
         var other = overlapping(cidr.value());

@@ -13,7 +13,9 @@ import io.selvedge.model.Intent.PodPool;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Refuses what would have two give out the same addresses. */
+/**
+ * Rejects manifest objects whose CIDRs overlap, so that no address can be assigned twice.
+ */
 final class RangeCheck {
     private final EffectiveObjects objects;
     private final OfFabric fabric;
@@ -23,7 +25,9 @@ final class RangeCheck {
         this.fabric = fabric;
     }
 
-    /** Holds the Fabric's prefixes against those of other clusters, of services, and of Calico. */
+    /**
+     * Checks the Fabric's CIDRs against the CIDRs of other clusters, Kubernetes ServiceCIDRs and Calico IPPools.
+     */
     void checkOthers() {
         var own = new OverlapIndex(objects);
         fabric.clusterCidrs().forEach(cidr -> own.claim(fabric, cidr));
@@ -52,13 +56,17 @@ final class RangeCheck {
         services.cidrs().forEach(cidr -> others.claim(services, cidr));
     }
 
-    /** All that no pod has an address of. */
+    /**
+     * Returns the ranges that must not contain pod addresses: the service CIDRs and the fabric CIDR.
+     */
     private Stream<Located<Cidr>> reserved() {
         return Stream.concat(
                 fabric.serviceCidrs().stream(), Stream.ofNullable(fabric.fabricCidr()));
     }
 
-    /** FabEdge lists the own cluster too. */
+    /**
+     * Adds the CIDRs of all other clusters to the index. The local cluster is skipped, because FabEdge also creates a Cluster object for it.
+     */
     private void claimClusters(OverlapIndex index) {
         objects.all(OfCluster.class).stream()
                 .filter(cluster -> !cluster.name().equals(fabric.cluster()))
@@ -69,7 +77,9 @@ final class RangeCheck {
         return new Located<>(pool.value().cidr(), pool.place());
     }
 
-    /** Holds the pods' prefixes against each other, and the Fabric's. */
+    /**
+     * Checks the nodes' pod CIDRs against each other and against the Fabric's CIDRs.
+     */
     void checkPods() {
         var room = new FabricCidrCheck(fabric);
         var calico = new CalicoBlocks(objects);
@@ -92,7 +102,9 @@ final class RangeCheck {
         calico.checkEdges(taken);
     }
 
-    /** A cloud node that needed no pod CIDR does not end with Calico. */
+    /**
+     * Handles a cloud node without a pod CIDR. An unchanged node is only reported, not rejected, so that uninstalling Calico does not remove it from the fabric.
+     */
     private void checkWithoutPods(OfNode node, List<ManifestError> misfits) {
         misfits.forEach(
                 objects.isAsBefore(node) ? objects::say : error -> objects.refuse(node, error));

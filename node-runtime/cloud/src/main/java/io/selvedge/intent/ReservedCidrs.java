@@ -12,18 +12,21 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * What other clusters, Kubernetes and Calico give out, beside the prefix that an authority chooses
- * where its Fabric names none.
+ * The CIDRs that other clusters, Kubernetes and Calico allocate addresses from. The authority avoids them when it chooses a fabric CIDR automatically.
  */
 public record ReservedCidrs(LastGood counting) {
-    /** With what else it is not to choose. */
+    /**
+     * Returns the reserved CIDRs together with the given routes, all of which the fabric CIDR must avoid.
+     */
     public SortedSet<Cidr> and(SortedSet<Cidr> routes) {
         var all = new TreeSet<>(routes);
         ranges().forEach(range -> all.add(range.value()));
         return all;
     }
 
-    /** What is wrong with those that came after it had chosen. */
+    /**
+     * Returns an error for each reserved CIDR that overlaps the fabric CIDR that the authority has already chosen.
+     */
     public List<ManifestError> overlapping(Cidr chosen) {
         return ranges().filter(range -> range.value().overlaps(chosen))
                 .map(range -> ConflictErrors.overlapsOwnAddresses(range, chosen))

@@ -22,14 +22,16 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** Which pods belong to each service, as its EndpointSlices say. */
+/**
+ * Combines each service with the pods that its EndpointSlices list.
+ */
 final class ServicePods {
     private final Map<String, List<OfEndpoints>> slices;
     private final UnaryOperator<String> zones;
     private final Memo<Sources, ServiceIntent> memo;
 
     /**
-     * All that a service is made of; the zones of its pods' nodes count only where it prefers some.
+     * All inputs of an assembled service, used as its cache key. The zones of the pods' nodes are included only if the service has a traffic distribution preference.
      */
     record Sources(
             OfService service,
@@ -38,7 +40,9 @@ final class ServicePods {
             List<String> zones) {}
 
     /**
-     * @param zones of nodes, by their names; empty for none
+     * Indexes the given EndpointSlices by service.
+     *
+     * @param zones maps a node name to its zone, or to an empty string if the node has no zone
      */
     ServicePods(
             Collection<OfEndpoints> slices,
@@ -50,9 +54,9 @@ final class ServicePods {
     }
 
     /**
-     * A service with its pods.
+     * Returns a service together with its pods.
      *
-     * @param addresses those of its own that count
+     * @param addresses the service's cluster IPs that are within the Fabric's service CIDRs
      */
     ServiceIntent intent(OfService service, List<IpAddress> addresses) {
         var own = slices.getOrDefault(service.spec().id(), List.of());
@@ -73,7 +77,8 @@ final class ServicePods {
             OfService service, List<IpAddress> addresses, List<OfEndpoints> own) {
         var ports = new TreeSet<Port>();
         for (var port : service.spec().ports()) {
-            // Where most listen, so that few have to say it.
+            // Use the target port of the largest slice as the default, so that few pods need an
+            // override.
             int target =
                     own.stream()
                             .filter(slice -> slice.ports().containsKey(port.name()))
@@ -99,7 +104,9 @@ final class ServicePods {
         return new ServiceIntent(service.spec().reachedBy(addresses, ports), pods);
     }
 
-    /** Who lacks a named port stands in a slice without it. */
+    /**
+     * Returns the target ports of a slice that differ from the service's defaults. Kubernetes puts pods that lack a named port in a slice without that port, which is mapped to 0.
+     */
     private static SortedMap<String, Integer> targets(OfEndpoints slice, Collection<Port> ports) {
         var others = new TreeMap<String, Integer>();
         for (var port : ports) {
@@ -111,7 +118,9 @@ final class ServicePods {
         return others;
     }
 
-    /** In a folder no controller gives the hints that a service asks for. */
+    /**
+     * Adds target port overrides and topology hints to a pod. The hints are derived here because, with a directory of manifests, no Kubernetes controller sets them.
+     */
     private Pod told(Pod pod, String node, SortedMap<String, Integer> targets, Nearness prefers) {
         if (targets.isEmpty() && prefers == Nearness.ALL) {
             return pod;

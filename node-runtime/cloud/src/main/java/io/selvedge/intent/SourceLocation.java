@@ -3,15 +3,16 @@
 package io.selvedge.intent;
 
 /**
- * Where something stands in a manifest: lines and columns count from 1, and are 0 in what was never
- * a text.
+ * The location of a value in a manifest. Lines and columns start at 1, and are 0 if the object was not read from a text file.
  *
- * @param field the path from the document's top, as {@code spec.podCIDRs[0]}
+ * @param field the path from the root of the document, such as {@code spec.podCIDRs[0]}
  */
 public record SourceLocation(String file, int line, int column, String field) {
     private static final int LENGTH_MAX = 300;
 
-    /** How other errors point here. */
+    /**
+     * Returns the location as {@code file:line}, for references in other error messages.
+     */
     String brief() {
         return line == 0 ? file : file + ":" + line;
     }
@@ -20,7 +21,9 @@ public record SourceLocation(String file, int line, int column, String field) {
         return new ManifestError(file, line, column, shortened(field), shortened(problem), fix);
     }
 
-    /** Manifests may hold megabytes where a word belongs; errors are read by people. */
+    /**
+     * Truncates text for an error message, because a manifest may contain megabytes where a single word is expected.
+     */
     private static String shortened(String text) {
         return text.length() <= LENGTH_MAX ? text : text.substring(0, LENGTH_MAX) + "...";
     }

@@ -19,7 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** That the API is what {@code openapi.json} says. */
+/**
+ * Checks that the audit API conforms to {@code openapi.json}.
+ */
 class AuditApiTest {
     private static final JsonNode DOCUMENT = ApiJson.parse(AuditApi.description());
     private static final Map<String, String> VALUES =
@@ -161,7 +163,7 @@ class AuditApiTest {
     void problemsAreThoseOfNow() {
         assertThat(api.get("/v1/status").body().get("problems"))
                 .extracting(JsonNode::textValue)
-                .containsExactly("a.yaml:1:1: is wrong; mend it");
+                .containsExactly("a.yaml:1:1: is wrong; fix it");
         assertThat(api.get("/v1/status?at=2026-11-22T10:05:00Z").body().get("problems")).isEmpty();
     }
 
@@ -202,7 +204,7 @@ class AuditApiTest {
     private static void assertValid(String path, Answer answer) {
         var responses = DOCUMENT.at("/paths/" + path.replace("/", "~1") + "/get/responses");
         var code = Integer.toString(answer.status());
-        assertThat(responses.has(code)).as("%s is documented to answer %s", path, code).isTrue();
+        assertThat(responses.has(code)).as("%s documents the status code %s", path, code).isTrue();
         ObjectNode schema =
                 responses.at("/" + code + "/content/application~1json/schema").deepCopy();
         schema.set("components", DOCUMENT.get("components"));

@@ -45,7 +45,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who may ask over HTTPS, and whom who asks believes. */
+/**
+ * Tests mutual TLS authentication and authorization of the authority's HTTPS API.
+ */
 class AuthorityApiTest {
     private static final IpAddress SERVER = IpAddress.parse("127.0.77.1");
     private static final IpAddress CLIENT = IpAddress.parse("127.0.77.2");
@@ -98,7 +100,7 @@ class AuthorityApiTest {
     @Test
     void whoHasNoCertificateOfTheFabricGetsNothing() throws Exception {
         var uri = serve(tls(ca, "cloud1", SERVER));
-        var strangers = CertificateAuthority.create("strangers", TODAY, random);
+        var strangers = CertificateAuthority.create("foreign", TODAY, random);
         var stranger = new Insisting(identity(strangers, "cloud2", CLIENT));
         assertThatThrownBy(() -> ask(uri, trusting(ca, stranger))).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> ask(uri, trusting(ca))).isInstanceOf(IOException.class);
@@ -222,7 +224,9 @@ class AuthorityApiTest {
         return context;
     }
 
-    /** Shows its certificate, whomever the server wants to see. */
+    /**
+     * A key manager that presents its certificate regardless of which issuers the server accepts.
+     */
     private static final class Insisting extends X509ExtendedKeyManager {
         private final TlsIdentity identity;
 
@@ -263,7 +267,7 @@ class AuthorityApiTest {
 
         @Override
         public String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
-            throw new UnsupportedOperationException("it is no server");
+            throw new UnsupportedOperationException("this key manager is for clients only");
         }
     }
 }

@@ -16,7 +16,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 
-/** Whatever is asked, the answer is one or says in a line what is wrong with the question. */
+/**
+ * Checks that every request URI produces either a result or a one-line error.
+ */
 class RequestUriProperties {
     private final AuditApi api =
             new AuditApi(
@@ -41,7 +43,9 @@ class RequestUriProperties {
         assertThat(api.get(question).body().get("problem").textValue()).contains("ask less");
     }
 
-    /** The trail of this test takes any year; a database does not. */
+    /**
+     * The in-memory audit trail of this test accepts any year, but a database does not.
+     */
     @Property
     void aTimeThatNoJournalHoldsIsRefused(@ForAll("farTimes") String target) {
         var answer = api.get(target);

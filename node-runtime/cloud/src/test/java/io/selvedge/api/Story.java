@@ -20,7 +20,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A small past: two nodes, and a tunnel between them that is planned, and a minute later stands.
+ * A small audit history for tests, with two nodes and a tunnel between them that is planned and then established a minute later. Also provides canned replies to diagnostic requests.
  */
 public final class Story {
     public static final Instant START = Instant.parse("2026-11-22T10:00:00Z");
@@ -47,20 +47,21 @@ public final class Story {
                                 120,
                                 TunnelHealth.ESTABLISHED,
                                 "established",
-                                "the tunnel stands: direct")));
+                                "the tunnel is up: direct")));
     }
 
-    /** One of the nodes answered a minute before the end, and a manifest is wrong. */
+    /**
+     * Returns a live status in which edge1 was last seen a minute before {@link #END} and one manifest is invalid.
+     */
     public static LiveStatus present() {
         return new LiveStatus(
                 Map.of("edge1", END.minusSeconds(60)),
-                List.of("a.yaml:1:1: is wrong; mend it"),
+                List.of("a.yaml:1:1: is wrong; fix it"),
                 "5e1f0c3a9b7d2e46");
     }
 
     /**
-     * What a node answers for the API: two that do not reach each other, and are far apart, and a
-     * third that is silent.
+     * Returns a canned node reply to a diagnostic request. The path between edge1 and edge2 is broken, and edge3 is unresponsive.
      */
     public static String inquired(DiagnosticsRequest question) {
         return switch (question) {
@@ -98,7 +99,7 @@ public final class Story {
     }
 
     /**
-     * One node carries the change, and one does not answer; all changes were counted in buckets.
+     * Returns a convergence reply in which edge1 has applied the change and edge2 is unresponsive. The percentiles are histogram bucket bounds.
      */
     private static String converging(boolean named) {
         var carries =
@@ -148,10 +149,12 @@ public final class Story {
         return trail;
     }
 
-    /** The tunnel falls. */
+    /**
+     * Records the loss of the tunnel.
+     */
     public void lose() {
         trail.record(
-                List.of(tunnel(3, 180, TunnelHealth.LOST, "lost", "nothing carries the tunnel")));
+                List.of(tunnel(3, 180, TunnelHealth.LOST, "lost", "the tunnel has no path")));
     }
 
     private static List<String> members() {

@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** The demo's authority on disk, all its nodes enrolled, as its cloud node finds it. */
+/**
+ * The files of the demo's cloud node for tests: its configuration, the manifests, and an authority directory in which all nodes are enrolled.
+ */
 public record DemoPlace(Path folder) {
     private static final Path DEMO = Path.of("../../examples/demo");
     private static final List<String> FILES =
@@ -58,7 +60,9 @@ public record DemoPlace(Path folder) {
         return place;
     }
 
-    /** Puts the demo's manifests back, and nothing else. */
+    /**
+     * Restores the demo's manifests and deletes all other manifests.
+     */
     public void reset() throws IOException {
         try (var files = Files.list(manifests())) {
             for (var file : files.toList()) {
@@ -85,7 +89,9 @@ public record DemoPlace(Path folder) {
         return folder.resolve("node.sock");
     }
 
-    /** The text of a manifest of the demo. */
+    /**
+     * Returns the original text of one of the demo's manifest files.
+     */
     public static String text(String file) throws IOException {
         return Files.readString(DEMO.resolve(file));
     }

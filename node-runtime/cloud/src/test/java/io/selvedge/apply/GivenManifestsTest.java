@@ -29,7 +29,9 @@ class GivenManifestsTest {
         assertThatThrownBy(this::pipe).hasMessageContaining("standard input has no manifests");
     }
 
-    /** The name that the nodes' file gets. */
+    /**
+     * Pipes in Node manifests with the given names, and returns the name of the file that stores them.
+     */
     private String pipe(String... nodes) throws IOException {
         var text =
                 Stream.of(nodes)

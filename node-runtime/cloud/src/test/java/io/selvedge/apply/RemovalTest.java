@@ -12,7 +12,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What is taken out leaves all else as somebody wrote it. */
+/**
+ * Checks that deleting an object leaves the rest of its manifest file unchanged.
+ */
 class RemovalTest {
     private static final String LINES =
             """

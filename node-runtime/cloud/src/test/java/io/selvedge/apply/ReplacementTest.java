@@ -15,7 +15,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Get, edit, apply: what comes under a known name takes the place of what has it. */
+/**
+ * Checks that an applied object replaces the existing object of the same name in its original file.
+ */
 class ReplacementTest {
     private static final String FOLDER =
             """
@@ -131,7 +133,9 @@ class ReplacementTest {
                 .isEqualTo(other);
     }
 
-    /** As kubectl prints it. */
+    /**
+     * Formats the objects as a {@code List}, as kubectl prints it.
+     */
     private static String list(String... objects) {
         return Stream.of(objects)
                 .map(object -> "-" + object.indent(2).substring(1))

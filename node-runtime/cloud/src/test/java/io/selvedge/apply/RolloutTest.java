@@ -25,7 +25,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A change of the demo's manifests, before an authority and nodes that answer as they are told. */
+/**
+ * Tests rolling out changes to the demo's manifests, with scripted replies from the authority and the nodes.
+ */
 class RolloutTest {
     @TempDir private static Path home;
     private static DemoPlace demo;
@@ -46,7 +48,7 @@ class RolloutTest {
         demo.reset();
         place = ManifestLocation.of(demo.config());
         Files.deleteIfExists(place.folders().awaited());
-        statuses.add(status("", "nodes.yaml:1:1: was wrong before; mend it"));
+        statuses.add(status("", "nodes.yaml:1:1: was wrong before; fix it"));
     }
 
     @Test
@@ -193,7 +195,7 @@ class RolloutTest {
         assertThat(outcome.says()).contains("nobody was waited for");
         assertThat(demo.manifests().resolve("communities.yaml")).doesNotExist();
         assertThat(new PendingNodes(place.folders().awaited()).nodes())
-                .as("by the next that waits")
+                .as("nodes that the next rollout must wait for")
                 .contains("edge1");
     }
 
@@ -231,7 +233,9 @@ class RolloutTest {
         return Map.of("node", node, "current", current, "health", health);
     }
 
-    /** Answers in turn, and the last of it for ever. */
+    /**
+     * Creates a rollout whose observer returns the queued replies in order and then repeats the last reply.
+     */
     private Rollout rollout(int seconds) {
         var onlooker =
                 new RolloutObserver() {

@@ -35,9 +35,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three cloud nodes with a PostgreSQL, each a process, fed from folders on one that does not host
- * the Cluster: as many edges as {@code -Dauthority.edges} says, a hundred to a Community. Their API
- * server takes connections, and never says a word (K5).
+ * Measures how fast three cloud node processes that share a PostgreSQL database publish the records of a large fabric, including while nodes are killed.
+ * <p>The manifests are read by a node that does not host the Fabric entity. {@code -Dauthority.edges} sets the number of edges, with 100 per Community. The Kubernetes API server accepts connections but never responds.
  */
 @Tag("cluster")
 class AuthorityScaleIT {
@@ -67,24 +66,24 @@ class AuthorityScaleIT {
             measure("fed", () -> granted("a") == EDGES && communities() == manifests.communities());
 
             manifests.move(EDGES / 2, "a", "b");
-            measure("one changed", () -> granted("b") == 1);
+            measure("one edge changed", () -> granted("b") == 1);
 
             feeder.kill();
             manifests.move(EDGES / 3, "a", "b");
             feeder.restart(fed(), published.values());
-            measure("the feeding node started, until it is Up", () -> feeder.up() == PLACES.size());
-            measure("one changed meanwhile, from then", () -> granted("b") == 2);
+            measure("manifest reader restarted, until it is Up", () -> feeder.up() == PLACES.size());
+            measure("one edge changed during the restart, measured from Up", () -> granted("b") == 2);
 
             awaitAllUp();
             manifests.want("c");
-            await("the middle")
+            await("a third of the grants are updated")
                     .atMost(PATIENCE)
                     .pollInterval(POLL)
                     .until(() -> granted("c") > EDGES / 3);
             var host = nodes.stream().filter(CloudNodeProcess::hostsTheCluster).findFirst();
-            assertThat(host).as("hosts the Cluster").isPresent().get().isNotEqualTo(feeder);
+            assertThat(host).as("the node that hosts the Fabric entity").isPresent().get().isNotEqualTo(feeder);
             host.get().kill();
-            measure("the rest, after the Cluster's node was killed", () -> granted("c") == EDGES);
+            measure("remaining edges, after the Fabric entity's node was killed", () -> granted("c") == EDGES);
         } finally {
             nodes.forEach(CloudNodeProcess::close);
         }
@@ -105,10 +104,10 @@ class AuthorityScaleIT {
 
     private CloudNodeProcess feedFromOneThatDoesNotHostTheCluster() throws IOException {
         var feeder = nodes.getFirst();
-        await("a fabric").atMost(PATIENCE).until(() -> !published.isEmpty());
+        await("the first record is published").atMost(PATIENCE).until(() -> !published.isEmpty());
         while (feeder.hostsTheCluster()) {
             feeder.kill();
-            await("others host the Cluster")
+            await("another node hosts the Fabric entity")
                     .atMost(PATIENCE)
                     .until(() -> nodes.stream().anyMatch(CloudNodeProcess::hostsTheCluster));
             feeder.restart(fed(), published.values());
@@ -133,7 +132,7 @@ class AuthorityScaleIT {
             Keys.stores(issuer, IpAddress.parse(place), home);
             secret(home.resolve(AuthorityFolders.KEY_FILE), Files.readString(key));
             Files.writeString(home.resolve("ca.crt"), issuer.certificatePem());
-            Files.writeString(home.resolve("token"), "unheard");
+            Files.writeString(home.resolve("token"), "unused");
             var settings = new Properties();
             settings.setProperty("pod-selector", "app=cloud");
             settings.setProperty("kubernetes-port", Integer.toString(kubernetes));
@@ -150,7 +149,7 @@ class AuthorityScaleIT {
     }
 
     private void awaitAllUp() {
-        await("all are Up")
+        await("all cloud nodes are Up")
                 .atMost(PATIENCE)
                 .until(() -> nodes.stream().allMatch(node -> node.up() == PLACES.size()));
     }
@@ -166,7 +165,9 @@ class AuthorityScaleIT {
         }
     }
 
-    /** What is newer than what was heard of its slot. */
+    /**
+     * Stores a published record if it is the newest version in its slot.
+     */
     private synchronized void receive(SignedRecord record) {
         var newest =
                 published.merge(

@@ -43,8 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * K5: cloud nodes on one PostgreSQL that start together, as often as {@code -Dbootstrap.rounds}
- * says.
+ * Checks that cloud nodes that share a PostgreSQL database and start together form a single Akka cluster. {@code -Dbootstrap.rounds} sets the number of repetitions.
  */
 @Tag("cluster")
 class BootstrapIT {
@@ -52,7 +51,9 @@ class BootstrapIT {
     private static final List<IpAddress> ALL =
             Stream.of("127.0.83.1", "127.0.83.2", "127.0.83.3").map(IpAddress::parse).toList();
 
-    /** Below those that the kernel gives out. */
+    /**
+     * A fixed port below the kernel's ephemeral port range.
+     */
     private static final int PORT = 2551;
 
     @RegisterExtension static final PostgresServer POSTGRES = new PostgresServer();
@@ -97,7 +98,9 @@ class BootstrapIT {
         awaitOneCluster();
     }
 
-    /** No plane is told of the others here: Akka Management alone finds them. */
+    /**
+     * No cluster manager receives the peer addresses here, so Akka Management alone must discover the nodes.
+     */
     @Test
     void twoDoWithoutTheFirstWhichJoinsThemLater() throws IOException {
         start(ALL.subList(1, 3));

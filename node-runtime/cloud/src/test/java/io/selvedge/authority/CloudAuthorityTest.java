@@ -57,7 +57,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One cloud node with the demo's folders, an H2 file and a real cluster plane on loopback. */
+/**
+ * Tests a cloud node's authority with the demo's manifests, an H2 journal and a real Akka cluster on the loopback interface.
+ */
 class CloudAuthorityTest {
     private static final IpAddress ADDRESS = IpAddress.parse("127.0.81.1");
     private static final IpAddress EDGE = IpAddress.parse("127.0.81.2");
@@ -91,7 +93,7 @@ class CloudAuthorityTest {
         run(
                 before,
                 _ -> {
-                    await("what was decided at enrolment, as it was signed then")
+                    await("the records from enrollment are published with their original" + " signatures")
                             .atMost(SOON)
                             .until(() -> published.containsAll(before));
                     assertThat(published).isEqualTo(before);
@@ -105,14 +107,14 @@ class CloudAuthorityTest {
         run(
                 known,
                 _ ->
-                        await("after a restart all that stands")
+                        await("all current records are published after a restart")
                                 .atMost(SOON)
                                 .until(() ->
                                         newest(published).keySet().equals(newest(known).keySet())));
         var stood = newest(known);
         published.stream()
                 .filter(record -> record.version().compareTo(version(stood, record)) <= 0)
-                .forEach(record -> assertThat(known).as("as it was signed then").contains(record));
+                .forEach(record -> assertThat(known).as("the record is unchanged since it was signed").contains(record));
     }
 
     private static Version version(Map<Slot, SignedRecord> of, SignedRecord record) {
@@ -129,7 +131,9 @@ class CloudAuthorityTest {
         return newest;
     }
 
-    /** No manifest shows it: only the entity knows that gives addresses and keys to nodes. */
+    /**
+     * The manifests do not reveal a duplicate key. Only the entity that assigns addresses and keys to nodes detects it.
+     */
     @Test
     void saysWhatItsEntitiesRefuse() throws Exception {
         Enrolment.run(folders, journal(), new TreeSet<>());
@@ -242,14 +246,16 @@ class CloudAuthorityTest {
     }
 
     private void awaitHistory(String name, String event) {
-        await("the projections told that %s was %s".formatted(name, event))
+        await("the history shows that %s was %s".formatted(name, event))
                 .atMost(SOON)
                 .untilAsserted(() ->
                         assertThat(ask("/v1/history?name=" + name))
                                 .contains("\"event\":\"%s\"".formatted(event)));
     }
 
-    /** Over HTTPS, as another cloud node would. */
+    /**
+     * Sends a GET request over HTTPS, as another cloud node would, and returns the body or the I/O error.
+     */
     private String ask(String target) throws Exception {
         var uri = URI.create("https://%s:%d%s".formatted(ADDRESS, apiPort, target));
         try (var client = HttpClient.newBuilder().sslContext(TlsContexts.of(stores)).build()) {

@@ -40,8 +40,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The authority's part of one cloud node, as it ships, in a process of its own. In place of a
- * fabric plane it has the file {@value #HELD}, and prints each record that is published here.
+ * Runs the production authority of one cloud node in a separate process. Instead of running a node agent, it loads the replicated records from the file {@value #HELD} and prints each record that it publishes.
  */
 final class CloudNodeMain {
     static final String SETTINGS = "node.properties";
@@ -70,11 +69,13 @@ final class CloudNodeMain {
         }
     }
 
-    /** Lives until it is killed, or whoever started it is gone. */
+    /**
+     * Runs until the process is killed or its parent closes standard input.
+     */
     public static void main(String[] arguments) throws Exception {
         new CloudNodeMain(Path.of(arguments[0])).start();
         while (System.in.read() >= 0) {
-            // Nothing is said to it.
+            // The parent sends no input, so this only waits for the end of the stream.
         }
         Runtime.getRuntime().halt(0);
     }
@@ -180,7 +181,9 @@ final class CloudNodeMain {
         return Integer.parseInt(setting(name));
     }
 
-    /** Keeps the actor system of the moment. */
+    /**
+     * Captures the current actor system.
+     */
     private final class Watch implements ClusterComponent {
         @Override
         public Config settings() {

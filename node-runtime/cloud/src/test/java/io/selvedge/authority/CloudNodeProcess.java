@@ -15,9 +15,13 @@ import java.util.List;
 import java.util.Properties;
 import java.util.function.Consumer;
 
-/** The handle of a {@link CloudNodeMain} that is killed and started again. */
+/**
+ * Starts, kills and restarts a {@link CloudNodeMain} process.
+ */
 final class CloudNodeProcess implements AutoCloseable {
-    /** What nodes log. */
+    /**
+     * The directory for the logs of the nodes.
+     */
     private static final Path LOGS = Path.of("target", "authority-scale");
 
     private final Path home;
@@ -28,8 +32,9 @@ final class CloudNodeProcess implements AutoCloseable {
     private volatile boolean hostsTheCluster;
 
     /**
-     * @param home with the node's stores and the authority's key
-     * @param fabric hears what is published there
+     * Starts the process.
+     * @param home the directory with the node's TLS stores and the authority key
+     * @param fabric receives each record that the node publishes
      */
     CloudNodeProcess(Path home, Properties settings, Consumer<SignedRecord> fabric)
             throws IOException {
@@ -39,7 +44,9 @@ final class CloudNodeProcess implements AutoCloseable {
         this.process = fork();
     }
 
-    /** How many cloud nodes it sees Up. */
+    /**
+     * Returns the number of cloud nodes that this node sees as Up and reachable.
+     */
     int up() {
         return up;
     }
@@ -55,10 +62,9 @@ final class CloudNodeProcess implements AutoCloseable {
     }
 
     /**
-     * Starts it again.
-     *
-     * @param fed the parent of the folders that it feeds the authority from; blank for none
-     * @param held what its fabric plane holds
+     * Restarts the process.
+     * @param fed the parent of the manifest and registration directories, or empty if this node reads no manifests
+     * @param held the records that the node starts with
      */
     void restart(String fed, Collection<SignedRecord> held) throws IOException {
         settings.setProperty("fed", fed);
@@ -97,7 +103,7 @@ final class CloudNodeProcess implements AutoCloseable {
         builder.environment()
                 .put("KUBERNETES_SERVICE_PORT", settings.getProperty("kubernetes-port"));
         var started = builder.start();
-        Thread.ofVirtual().name("words of " + home.getFileName()).start(() -> listen(started, log));
+        Thread.ofVirtual().name("output of " + home.getFileName()).start(() -> listen(started, log));
         return started;
     }
 
@@ -119,7 +125,7 @@ final class CloudNodeProcess implements AutoCloseable {
                 }
             }
         } catch (IOException | MalformedRecord torn) {
-            // By a kill, in the middle of a word.
+            // The process was killed in the middle of a line.
         }
     }
 

@@ -33,8 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The pure entities as a sink: they crash behind any event, and lose and double what they say to
- * each other.
+ * A report sink backed by in-memory entities that may crash after any event, and that randomly lose and duplicate their messages to each other.
  */
 final class CrashingEntities implements ReportLedger, ReportSink {
     private static final RecordSigner SIGNER = signer(RecordKeys.generate(new SecureRandom()));
@@ -70,7 +69,7 @@ final class CrashingEntities implements ReportLedger, ReportSink {
         var state = (NodeState) authority.state(tell.to());
         return entity.decide(state, command).events().isEmpty()
                 ? CompletableFuture.completedFuture(entity.receipt(state, command))
-                : CompletableFuture.failedFuture(new IllegalStateException("crashed on the way"));
+                : CompletableFuture.failedFuture(new IllegalStateException("the entity crashed before it persisted the report"));
     }
 
     @Override
@@ -85,7 +84,9 @@ final class CrashingEntities implements ReportLedger, ReportSink {
         return journal;
     }
 
-    /** Of what a node said of its tunnel, the Tunnel knows all, in its order. */
+    /**
+     * Asserts that the Tunnel entity has journaled all of the node's reports about the tunnel, in order.
+     */
     void checkTunnel(Subject node, Subject peer) {
         authority.suffer(Faults.NONE);
         authority.settle();

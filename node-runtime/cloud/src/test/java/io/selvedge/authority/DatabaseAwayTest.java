@@ -54,18 +54,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The database goes away under load and comes back: what edges report is journaled, each once, and
- * soon after again. For how long it is away {@code -Dselvedge.database.away=PT5M} says.
+ * Checks that edge reports are journaled exactly once across a database outage under load, and that journaling resumes promptly. Set the length of the outage with {@code -Dselvedge.database.away=PT5M}.
  */
 @Tag("slow")
 class DatabaseAwayTest {
     private static final IpAddress ADDRESS = IpAddress.parse("127.0.83.1");
 
-    /** Longer than a write may take, so that some are given up that are stored all the same. */
+    /**
+     * The length of the outage. It exceeds the write timeout, so that some writes time out but are still stored.
+     */
     private static final Duration AWAY =
             Duration.parse(System.getProperty("selvedge.database.away", "PT12S"));
 
-    /** Twice what is promised: the figure is printed, and a busy machine is no fault. */
+    /**
+     * Twice the guaranteed recovery time, so that a busy host does not fail the test. The measured time is printed.
+     */
     private static final Duration BACK_WITHIN = Duration.ofSeconds(20);
 
     private static final Duration SOON = Duration.ofMinutes(3);
@@ -78,7 +81,9 @@ class DatabaseAwayTest {
     @TempDir private Path folder;
     private volatile boolean ended;
 
-    /** What turns the server off or on. */
+    /**
+     * An action that turns the database server off or on.
+     */
     private interface Switch {
         void turn() throws IOException;
     }
@@ -90,7 +95,9 @@ class DatabaseAwayTest {
         }
     }
 
-    /** What was sent to it is stored later, though whoever sent it was told that it failed. */
+    /**
+     * A frozen server stores pending writes when it resumes, although the client has already seen them fail.
+     */
     @Test
     void aServerThatStandsStill() throws Exception {
         try (var server = Postgres.start(Postgres.Durability.FULL)) {
@@ -108,21 +115,21 @@ class DatabaseAwayTest {
                                     Thread.ofVirtual().start(() -> edge.run(authority.reports())))
                             .toList();
             try {
-                await("all report").atMost(SOON).until(() -> haveHeardSince(Instant.MIN, EDGES));
+                await("reports of all edges are acknowledged").atMost(SOON).until(() -> haveHeardSince(Instant.MIN, EDGES));
                 off.turn();
                 var back = Instant.now().plus(AWAY);
-                await("it is away")
+                await("the outage has lasted long enough")
                         .atMost(AWAY.plus(SOON))
                         .until(() -> Instant.now().isAfter(back));
                 on.turn();
                 var returned = Instant.now();
-                await("all are taken again")
+                await("reports of all edges are acknowledged again")
                         .atMost(SOON)
                         .pollInterval(Duration.ofMillis(50))
                         .until(() -> haveHeardSince(returned, EDGES));
                 var took = Duration.between(returned, Instant.now());
                 System.out.printf(
-                        "away for %d s: all entities answer %.1f s after that%n",
+                        "outage of %d s: all entities respond %.1f s after it ends%n",
                         AWAY.toSeconds(), took.toMillis() / 1e3);
                 assertThat(took).isLessThan(BACK_WITHIN);
             } finally {
@@ -143,7 +150,9 @@ class DatabaseAwayTest {
         return edges.stream().filter(edge -> edge.heard.isAfter(moment)).count() >= many;
     }
 
-    /** Each number that was answered for is there, and none twice; nor is any of a tunnel. */
+    /**
+     * Asserts that every acknowledged report is journaled, and that no node or tunnel report is journaled twice.
+     */
     private void check(JournaledEntities entities) {
         var journal = entities.journal();
         var tunnels = entities.tunnels();
@@ -161,13 +170,15 @@ class DatabaseAwayTest {
                     .extracting(TunnelEvent::account)
                     .filteredOn(account -> account.reporter().equals(edge.node))
                     .extracting(account -> account.report().number())
-                    .as("%s, of its tunnel", edge.node)
+                    .as("tunnel reports of %s", edge.node)
                     .isSorted()
                     .doesNotHaveDuplicates();
         }
     }
 
-    /** Reports without a pause, and says again what nobody has answered. */
+    /**
+     * A fake edge that sends reports continuously and resends unacknowledged reports.
+     */
     private final class Edge {
         private final Subject node;
         private volatile long journaled;

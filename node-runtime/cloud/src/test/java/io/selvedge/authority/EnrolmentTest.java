@@ -24,7 +24,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The folders of the demo, from manifests to the records that nodes start from. */
+/**
+ * Tests generating the initial records of nodes from the demo's manifests.
+ */
 class EnrolmentTest {
     @TempDir Path temp;
     private AuthorityFolders folders;
@@ -44,7 +46,7 @@ class EnrolmentTest {
 
         assertThat(enrolled.problems()).isEmpty();
         assertThat(enrolled.published())
-                .as("settings, five grants, two Communities, and a roster of each scope")
+                .as("the fabric settings, five grants, two Communities, and one roster" + " per scope")
                 .hasSize(16)
                 .allMatch(new RecordVerifier());
         assertThat(enrolled.grants())

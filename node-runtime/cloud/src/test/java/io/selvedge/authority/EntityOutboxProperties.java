@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import net.jqwik.api.lifecycle.AfterTry;
 
-/** Reports on their way to entities that crash at any event. */
+/**
+ * Runs the outbox contract against entities that may crash after any event.
+ */
 class EntityOutboxProperties extends OutboxContract {
     private final List<CrashingEntities> used = new ArrayList<>();
 

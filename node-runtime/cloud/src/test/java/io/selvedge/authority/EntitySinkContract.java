@@ -20,7 +20,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entities are a sink, on either database, and what they answered outlives them. */
+/**
+ * Runs the report sink contract against persistent entities, and checks that acknowledged reports survive a restart. Subclasses choose the database.
+ */
 abstract class EntitySinkContract extends ReportSinkContract {
     @TempDir private Path folder;
     private JournaledEntities entities;

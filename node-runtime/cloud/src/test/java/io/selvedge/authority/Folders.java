@@ -8,11 +8,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** An authority's folders for tests. */
+/**
+ * Creates the directories of an authority for tests.
+ */
 final class Folders {
     private Folders() {}
 
-    /** With the demo's manifests, its nodes registered, and a key. */
+    /**
+     * Creates the directories with the demo's manifests, a registration for each node, and an authority key.
+     */
     static AuthorityFolders ofTheDemo(Path parent) throws IOException {
         var folders =
                 new AuthorityFolders(

@@ -27,7 +27,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node is who the enrolment's root, through an authority, says it is. */
+/**
+ * Checks that a node takes its identity only from a grant signed by an authority that its root key trusts.
+ */
 class IdentityTest {
     private static final SecureRandom RANDOM = new SecureRandom();
 

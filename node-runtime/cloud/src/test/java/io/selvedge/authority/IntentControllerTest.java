@@ -39,7 +39,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The folders of the demo, from enrolment to a running authority. */
+/**
+ * Tests a running {@link IntentController} on the demo's manifests, starting from the state after enrollment.
+ */
 class IntentControllerTest {
     @TempDir private Path temp;
 
@@ -182,7 +184,9 @@ class IntentControllerTest {
         void with(IntentReconciler look) throws Exception;
     }
 
-    /** Has entities of this process fed from the folders while something is tried. */
+    /**
+     * Runs the test body while a controller applies the manifests to entities in this process.
+     */
     private static void feed(
             AuthorityFolders folders,
             Enrolled enrolled,
@@ -206,7 +210,9 @@ class IntentControllerTest {
         }
     }
 
-    /** As another process tells it that sees the same files. */
+    /**
+     * Computes the hash of the desired state as another process that reads the same files would.
+     */
     private static String wanted(AuthorityFolders folders) {
         var declared = (Declared.Whole) new FolderIntent(folders.intent()).declared();
         var standing = new EffectiveIntent(folders.lastGood(), _ -> List.of());

@@ -31,7 +31,9 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/** Entities over a journal on disk, as a sink; both can be killed, and come back. */
+/**
+ * A report sink backed by real entities and a database journal, both of which a test can restart.
+ */
 final class JournaledEntities implements ReportLedger, AutoCloseable {
     private static final RecordKeys KEYS = RecordKeys.generate(new SecureRandom());
     private static final ObjectMapper JSON =
@@ -60,7 +62,9 @@ final class JournaledEntities implements ReportLedger, AutoCloseable {
         return new Running(journal, entities, new EntitySink(entities, InstantSource.system()));
     }
 
-    /** Ends all actors, whatever they are at, and begins anew from what the journal holds. */
+    /**
+     * Stops all actors, even in the middle of a command, and restarts them from the journal.
+     */
     void restart() throws JournalException {
         close();
         running = start();
@@ -87,7 +91,9 @@ final class JournaledEntities implements ReportLedger, AutoCloseable {
         return journal;
     }
 
-    /** What Tunnels have journaled, oldest first. */
+    /**
+     * Returns the journaled events of all Tunnel entities, oldest first.
+     */
     List<TunnelEvent> tunnels() {
         return rows("Tunnel|%").stream().map(row -> read(row, TunnelEvent.class)).toList();
     }

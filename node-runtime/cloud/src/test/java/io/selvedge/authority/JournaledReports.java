@@ -8,11 +8,15 @@ import io.selvedge.node.report.MemorySink;
 import io.selvedge.report.Inbox;
 import java.util.Optional;
 
-/** A Node's events in the words of a {@link MemorySink}. */
+/**
+ * Converts the events of a Node entity to {@link MemorySink} journal entries.
+ */
 final class JournaledReports {
     private JournaledReports() {}
 
-    /** Empty for what is no report. */
+    /**
+     * Returns the journal entry for the event, or empty if the event is not about reports.
+     */
     static Optional<MemorySink.Journal> of(Subject node, NodeEvent event) {
         return switch (event) {
             case NodeEvent.Reported(var id, var what, _) ->

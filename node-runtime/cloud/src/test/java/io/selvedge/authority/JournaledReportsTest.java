@@ -28,9 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Two edges report to the journal over a network that loses, doubles and reorders, while the edges,
- * the gateway and the entities end and begin anew: what was made at one end is at the other, each
- * once and in order (P7).
+ * Checks that the reports of two edges are journaled exactly once and in order. The network loses, duplicates and reorders messages, and the edges, the gateway and the entities restart.
  */
 class JournaledReportsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -58,7 +56,7 @@ class JournaledReportsTest {
                 for (int edge = 1; edge <= EDGES; edge++) {
                     life(edge).report(reports);
                 }
-                int some = round * EDGES * ROUND + ROUND / 2; // some have arrived, and some not
+                int some = round * EDGES * ROUND + ROUND / 2; // only part of the round has arrived
                 await().atMost(PATIENCE).until(() -> made(entities) >= some);
                 switch (round % 3) {
                     case 0 -> entities.restart();
@@ -108,7 +106,9 @@ class JournaledReportsTest {
         return Objects.requireNonNull(lives[node]);
     }
 
-    /** The reports of this test that were journaled; nothing else is in the journal but starts. */
+    /**
+     * Counts the journaled reports that this test generated, ignoring the nodes' own start reports.
+     */
     private static long made(JournaledEntities entities) {
         return IntStream.rangeClosed(1, EDGES)
                 .mapToLong(edge ->
@@ -133,7 +133,9 @@ class JournaledReportsTest {
         };
     }
 
-    /** Every other is of a tunnel. */
+    /**
+     * Generates numbered reports, alternating between start reports and tunnel reports.
+     */
     private static List<Report> reports(int from, int many) {
         return IntStream.range(from, from + many)
                 .<Report>mapToObj(number -> {

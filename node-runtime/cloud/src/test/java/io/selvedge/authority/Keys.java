@@ -18,7 +18,9 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
 
-/** Fresh keys for tests. */
+/**
+ * Generates keys, registrations and TLS stores for tests.
+ */
 final class Keys {
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -33,7 +35,9 @@ final class Keys {
         AtomicFile.writeSecret(file, RecordKeys.generate(RANDOM).toPem());
     }
 
-    /** With a proof of possession for an authority. */
+    /**
+     * Registers new keys for a node, with a proof of possession for the given authority.
+     */
     static void register(Path folder, String node, RecordKey authority) throws IOException {
         var own = signer();
         var ike = IkeKeys.generate(RANDOM);
@@ -51,7 +55,9 @@ final class Keys {
                         .formatted(signer().key().hex(), IkeKeys.generate(RANDOM).ikeKey()));
     }
 
-    /** Those of a node with new keys, in a folder that is there. */
+    /**
+     * Writes TLS stores with new keys for a node into an existing directory.
+     */
     static TlsStores stores(CertificateAuthority issuer, IpAddress node, Path folder)
             throws IOException {
         var random = new SecureRandom();

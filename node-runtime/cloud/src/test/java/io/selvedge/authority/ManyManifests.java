@@ -7,12 +7,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
-/** The folders of a fabric of so many edges, a hundred to a Community, a file and a site. */
+/**
+ * Generates the manifests and registrations of a large fabric, with 100 edges per Community and file, and 10 edges per site.
+ */
 record ManyManifests(Path folder, int edges) {
     static final int TOGETHER = 100;
     private static final String CLUSTER = CloudNodeMain.CLUSTER;
 
-    /** With the settings of the fabric, and one connector. */
+    /**
+     * Creates the directories with the Fabric manifest and one registered connector.
+     */
     static ManyManifests create(Path folder, int edges) throws IOException {
         var manifests = new ManyManifests(folder, edges);
         Files.createDirectories(manifests.intent());
@@ -53,14 +57,18 @@ record ManyManifests(Path folder, int edges) {
         }
     }
 
-    /** Wants all edges, in a zone. */
+    /**
+     * Declares all edges in the given zone.
+     */
     void want(String zone) throws IOException {
         for (int community = 0; community < communities(); community++) {
             want(community, zone);
         }
     }
 
-    /** Wants the edges of a Community in a zone, and the Community itself. */
+    /**
+     * Declares one Community, and its edges in the given zone.
+     */
     void want(int community, String zone) throws IOException {
         var text = new StringBuilder();
         var members = new StringBuilder();
@@ -81,14 +89,16 @@ record ManyManifests(Path folder, int edges) {
         write("line" + community, text.toString());
     }
 
-    /** Changes one edge alone. */
+    /**
+     * Moves a single edge to another zone.
+     */
     void move(int edge, String zone, String to) throws IOException {
         var file = intent().resolve("line" + edge / TOGETHER + ".yaml");
         var site = "site" + edge / 10;
         var before = edge(name(edge), site, zone);
         var text = Files.readString(file);
         if (!text.contains(before)) {
-            throw new IllegalArgumentException(name(edge) + " is not in " + zone);
+            throw new IllegalArgumentException(name(edge) + " is not in zone " + zone);
         }
         write("line" + edge / TOGETHER, text.replace(before, edge(name(edge), site, to)));
     }
@@ -116,7 +126,9 @@ record ManyManifests(Path folder, int edges) {
         return folder.resolve("registrations");
     }
 
-    /** Whole at once, as careful editors do. */
+    /**
+     * Writes a manifest file atomically, so that a reader never sees a partial file.
+     */
     private void write(String name, String text) throws IOException {
         var half = Files.writeString(intent().resolve("." + name), text);
         Files.move(half, intent().resolve(name + ".yaml"), StandardCopyOption.ATOMIC_MOVE);

@@ -11,13 +11,14 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Prints where pods run, as a search asks it, in a process of its own: Akka has its API server from
- * the environment.
+ * Prints the addresses of running pods as cluster bootstrap discovers them. It runs in a separate process because Akka reads the API server's address from the environment.
  */
 public final class RunningPodsMain {
     private RunningPodsMain() {}
 
-    /** With the folder of a service account and a selector; answers each line that it reads. */
+    /**
+     * Prints the current addresses once for each byte read from standard input. The arguments are the service account directory and the pod selector.
+     */
     public static void main(String[] arguments) throws IOException {
         var peers = new CloudPeers(Map::of, List.of(), Path.of(arguments[0]), arguments[1]);
         var settings =

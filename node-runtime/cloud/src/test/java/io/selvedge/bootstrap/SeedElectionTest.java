@@ -22,15 +22,15 @@ class SeedElectionTest {
             delimiter = '|',
             textBlock =
                     """
-                    all answer: the first forms at once       | 1 | ''  | 123 | 0 | true
-                    and nobody else, ever                     | 2 | ''  | 123 | 9 | false
-                    who is missing is waited for              | 2 | ''  | 23  | 2 | false
-                    but not for long                          | 2 | ''  | 23  | 3 | true
-                    and not at all if its pod does not run    | 2 | 23  | 23  | 0 | true
-                    unless the pods are of others             | 2 | 3   | 23  | 0 | false
-                    a minority forms none, whatever pods say  | 2 | 2   | 2   | 9 | false
-                    but for the very first node               | 1 | 123 | 1   | 3 | true
-                    """)
+                        all respond: the first node forms at once       | 1 | ''  | 123 | 0 | true
+                        all respond: other nodes never form             | 2 | ''  | 123 | 9 | false
+                        waits for a missing node                        | 2 | ''  | 23  | 2 | false
+                        stops waiting after the timeout                 | 2 | ''  | 23  | 3 | true
+                        does not wait for a node whose pod is down      | 2 | 23  | 23  | 0 | true
+                        ignores a pod list that lacks the own pod       | 2 | 3   | 23  | 0 | false
+                        a minority never forms, regardless of the pods  | 2 | 2   | 2   | 9 | false
+                        the first node may form without a majority      | 1 | 123 | 1   | 3 | true
+                        """)
     void whoseTurnItIs(
             String rule,
             String self,

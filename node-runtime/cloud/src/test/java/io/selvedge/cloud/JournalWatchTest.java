@@ -18,7 +18,7 @@ class JournalWatchTest {
         new JournalWatch(() -> null, faults).look();
         assertThat(faults.standing()).isEmpty();
 
-        new JournalWatch(() -> Path.of("/proc"), faults).look(); // which never has room
+        new JournalWatch(() -> Path.of("/proc"), faults).look(); // /proc never has free space
         assertThat(faults.standing().get("journal")).contains("make room");
     }
 

@@ -43,7 +43,9 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What is foretold of a fabric, and what then happens. */
+/**
+ * Checks that a dry run predicts the changes that applying the new desired state causes.
+ */
 class WhatIfTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final String CLUSTER = "beijing";
@@ -170,7 +172,9 @@ class WhatIfTest {
         assertThat(forecast.unenrolled()).hasSize(4);
     }
 
-    /** Ten Communities of a hundred, one of which loses a member to another. */
+    /**
+     * Uses ten Communities of 100 nodes each, and removes one member from one of them.
+     */
     @Test
     void aThousandNodesTakeSeconds() throws Exception {
         add(4, 999);
@@ -208,7 +212,9 @@ class WhatIfTest {
         return resources;
     }
 
-    /** The keys of all that nodes plan, by what the authority published. */
+    /**
+     * Returns the resource keys in each node's plan, computed from the published records.
+     */
     private SortedMap<String, Set<String>> plans() throws Exception {
         var said = held().stream().flatMap(record -> record.statement().stream()).toList();
         var view = View.of(said, root.key());

@@ -26,6 +26,6 @@ class AuthFailureLimiterTest {
         var before = NOON.minus(Duration.ofHours(7));
         assertThat(guesses.areTooMany(FROM, before)).isFalse();
         guesses.add(FROM, before);
-        assertThat(guesses.areTooMany(FROM, before)).as("counted anew").isFalse();
+        assertThat(guesses.areTooMany(FROM, before)).as("the failure count has restarted").isFalse();
     }
 }

@@ -51,7 +51,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Machines that join by invitations, over real TLS on the loopback. */
+/**
+ * Tests hosts joining the fabric with invitations, over real TLS on the loopback interface.
+ */
 class JoiningTest {
     private static final Duration HOUR = Duration.ofHours(1);
 
@@ -82,7 +84,7 @@ class JoiningTest {
                         temp.resolve("intent"),
                         (folders, decided) -> {
                             if (failures.getAndDecrement() > 0) {
-                                throw new IOException("a test's: try again");
+                                throw new IOException("injected failure: try again");
                             }
                             return offline.await(folders, decided);
                         });
@@ -121,7 +123,7 @@ class JoiningTest {
         enrolment.revoke("edge1");
         assertThat(inviting.keepInvited(edges, Instant.now())).isEmpty();
         inviting.readmit("edge1", Instant.now());
-        join(inviting.keepInvited(edges, Instant.now()).getFirst(), "anew");
+        join(inviting.keepInvited(edges, Instant.now()).getFirst(), "readmitted");
     }
 
     @Test
@@ -133,7 +135,7 @@ class JoiningTest {
         var identity = Identity.load(temp.resolve("edge1"));
         assertThat(identity.grant()).isEqualTo(grant);
         assertThat(grant.name()).isEqualTo("edge1");
-        assertThat(grant.possession().size()).as("both keys are proven").isPositive();
+        assertThat(grant.possession().size()).as("the grant proves possession of both keys").isPositive();
         assertThat(identity.root()).isEqualTo(invitation.root());
         var certificate = shake(temp.resolve("edge1"), temp.resolve("cloud1"));
         assertThat(certificate.getSubjectAlternativeNames())
@@ -144,7 +146,7 @@ class JoiningTest {
         var same = new InvitationJoin(invitation, temp.resolve("edge1"));
         assertThat(same.isFulfilled()).isTrue();
         var later = new InvitationJoin(invite("edge2"), temp.resolve("edge1"));
-        assertThat(later.isFulfilled()).as("by this invitation").isFalse();
+        assertThat(later.isFulfilled()).as("fulfilled by a different invitation").isFalse();
         same.settle();
         assertThat(same.isFulfilled()).isFalse();
         try (var files = Files.list(temp.resolve("edge1"))) {
@@ -227,7 +229,9 @@ class JoiningTest {
         assertThat(join(invitation, "edge1").name()).isEqualTo("edge1");
     }
 
-    /** Any node has a certificate of the fabric's CA; the secret must not reach one. */
+    /**
+     * Every node has a certificate from the fabric's CA, so the CA alone must not suffice to receive the secret.
+     */
     @Test
     void anotherNodeInTheMiddleLearnsNothing() throws IOException {
         var invitation = invite("edge1");
@@ -256,7 +260,9 @@ class JoiningTest {
         assertThat(Identity.load(temp.resolve("edge1")).signer().key()).isEqualTo(key);
     }
 
-    /** An answer that was lost on the way is not the end. */
+    /**
+     * A host must be able to retry when the response is lost.
+     */
     @Test
     void theSameRequestHasTheSameAnswer() throws IOException {
         var invitation = invite("edge1");
@@ -310,7 +316,7 @@ class JoiningTest {
         assertThat(view.isRevoked(before.signer().key())).isTrue();
         assertThat(view.grants().values()).noneMatch(one -> one.payload().name().equals("edge4"));
         assertThat(stage("edge4", published)).isEqualTo(ListedNode.Stage.REVOKED);
-        assertThat(enrolment.revoke("edge4")).as("a second time").isNull();
+        assertThat(enrolment.revoke("edge4")).as("revoking a second time").isNull();
 
         var grant = join(invite("edge4"), "again");
 
@@ -321,7 +327,9 @@ class JoiningTest {
         assertThat(stage("edge4", published())).isEqualTo(ListedNode.Stage.GRANTED);
     }
 
-    /** What nobody was told yet must not be forgotten for the sake of new keys. */
+    /**
+     * New keys must not replace a revocation that has not been published yet.
+     */
     @Test
     void aRevocationThatWasNotPublishedYetIsNotOvertaken() throws IOException {
         failures.set(1);
@@ -370,7 +378,9 @@ class JoiningTest {
                 Identity.load(temp.resolve("cloud1")).grant().ikeKey());
     }
 
-    /** As the machine reads it that it is handed to. */
+    /**
+     * Creates an invitation and parses it from its token, as the invited host does.
+     */
     private Invitation invite(String node) throws IOException {
         return Invitation.parse(inviting().invite(node, HOUR, now.get()).token());
     }
@@ -449,7 +459,9 @@ class JoiningTest {
                 .stage();
     }
 
-    /** Both ends prove themselves, as in the cluster plane; gives what the client has proven. */
+    /**
+     * Performs a mutual TLS handshake, as Akka cluster nodes do, and returns the client's certificate.
+     */
     static X509Certificate shake(Path client, Path server) throws Exception {
         var factory = TlsContexts.of(TlsStores.in(server)).getServerSocketFactory();
         try (var door = (SSLServerSocket) factory.createServerSocket(0)) {

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The demo's manifests, from an offline root to folders that nodes start from. */
+/**
+ * Tests enrolling the demo's nodes, from the offline root key to the directories that the nodes start from.
+ */
 class NodeEnrolmentTest {
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -64,7 +66,9 @@ class NodeEnrolmentTest {
         }
     }
 
-    /** A cluster is not asked twice: what counts of it is kept beside the authority's keys. */
+    /**
+     * Kubernetes is not queried again, because its accepted objects are stored in the authority directory.
+     */
     @Test
     void whereKubernetesSaysWhoIsWantedTheAuthorityKnowsThem() throws IOException {
         enrol("cloud1");
@@ -73,7 +77,9 @@ class NodeEnrolmentTest {
         assertThat(ofCluster.standing()).isEqualTo(enrolment(OUT_OF_REACH).standing());
     }
 
-    /** One by one, days apart: those before keep what they have. */
+    /**
+     * Enrolling a node later must not change the grants of nodes that were enrolled earlier.
+     */
     @Test
     void aLaterNodeChangesNothingForOthers() throws IOException {
         var first = enrol("cloud1").grants().getFirst();
@@ -85,11 +91,13 @@ class NodeEnrolmentTest {
         assertThat(Identity.load(folder("edge1")).records()).hasSizeGreaterThan(2);
     }
 
-    /** At each step that leaves something on disk, by an end like that of a power cut. */
+    /**
+     * Simulates a power loss that leaves a registration and a partly written node directory on disk.
+     */
     @Test
     void whatACrashLeftIsTakenUpAgain() throws IOException {
         assertThatThrownBy(() -> enrolment(OUT_OF_REACH).enrol(folders("edge1")))
-                .hasMessage("a test's");
+                .hasMessage("injected failure");
         assertThat(folder("edge1")).doesNotExist();
         assertThat(NodeEnrolment.isBegun(folder("edge1"))).isTrue();
         var registered = registered("edge1");
@@ -137,10 +145,12 @@ class NodeEnrolmentTest {
         assertThat(temp.resolve("enrolled")).doesNotExist();
     }
 
-    /** A folder from which no node would start is not handed out. */
+    /**
+     * Enrollment must not produce a directory from which the node could not start.
+     */
     @Test
     void anAuthorityThatTheRootDoesNotNameEnrolsNobody() throws IOException {
-        var stranger = RootFolder.make(temp.resolve("stranger"), RANDOM);
+        var stranger = RootFolder.make(temp.resolve("foreign-root"), RANDOM);
         var other =
                 AuthorityFolder.make(temp.resolve("other"), stranger.signer(), "beijing", RANDOM);
         Files.writeString(
@@ -153,7 +163,7 @@ class NodeEnrolmentTest {
 
     private static final GrantIssuer OUT_OF_REACH =
             (_, _) -> {
-                throw new IOException("a test's");
+                throw new IOException("injected failure");
             };
 
     private NodeEnrolment.Enrolled enrol(String... nodes) throws IOException {

@@ -41,7 +41,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** I2, on the folders of real nodes. Each round is a new authority's, as after a crash. */
+/**
+ * Tests certificate renewal and CA rollover on real enrollment directories. Each round uses a new {@link Renewer}, as after a crash of the authority.
+ */
 class RenewerTest {
     private static final Duration SPAN = Duration.ofDays(90);
 
@@ -84,7 +86,7 @@ class RenewerTest {
     @Test
     void certificatesAreRenewedInTimeAndAtOnceAfterALongCut() throws Exception {
         now = now.minus(SPAN).minusSeconds(60);
-        assertThat(round()).as("without a lifetime").isEmpty();
+        assertThat(round()).as("renewals when certificates have no lifetime").isEmpty();
         lifetime = new Lifetime(SPAN);
         assertThat(round()).hasSize(2);
         now = now.plus(Duration.ofDays(44));
@@ -162,7 +164,9 @@ class RenewerTest {
         assertThatThrownBy(this::round).hasMessageContaining("other CAs than this node believes");
     }
 
-    /** Gives who got a renewal; both nodes talk afterwards. */
+    /**
+     * Runs one renewal round, checks that the two nodes still complete a TLS handshake, and returns the nodes that received a renewal.
+     */
     private List<String> round() throws Exception {
         delivered.clear();
         assertThat(

@@ -23,7 +23,7 @@ class SpentTokensTest {
             spent = spent.with(token(i), key, Instant.EPOCH);
         }
         var full = spent;
-        assertThat(full.with(token(0), key, Instant.EPOCH)).as("who asks again").isEqualTo(full);
+        assertThat(full.with(token(0), key, Instant.EPOCH)).as("repeating a request with the same token").isEqualTo(full);
         assertThatThrownBy(() -> full.with(token(9), key, Instant.EPOCH))
                 .hasMessageContaining("within a day");
         assertThat(full.with(token(9), key, Instant.EPOCH.plus(Duration.ofDays(1))).uses())

@@ -34,7 +34,7 @@ class TokenAdmissionTest {
                         _ -> "present",
                         () -> intent);
         assertThat(admission.of(request("present")).node()).isEqualTo("node1");
-        assertThatThrownBy(() -> admission.of(request("former")))
+        assertThatThrownBy(() -> admission.of(request("previous")))
                 .isInstanceOf(JoinRefused.class)
                 .hasMessageContaining("made anew needs a new token");
     }

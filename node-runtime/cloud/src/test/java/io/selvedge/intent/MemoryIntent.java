@@ -5,16 +5,18 @@ package io.selvedge.intent;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** An {@link IntentSource} that says what it is told, in the caller's thread. */
+/**
+ * An in-memory {@link IntentSource} that passes each published change to its listener on the caller's thread.
+ */
 public final class MemoryIntent implements IntentSource {
     private @Nullable Consumer<Declared> listener;
-    private Declared current = new Declared.Unreadable("nothing was said yet");
+    private Declared current = new Declared.Unreadable("no objects have been published yet");
     private boolean closed;
 
     @Override
     public synchronized void start(Consumer<Declared> listener) {
         if (this.listener != null) {
-            throw new IllegalStateException("an intent source starts once");
+            throw new IllegalStateException("the intent source has already been started");
         }
         this.listener = listener;
         listener.accept(current);

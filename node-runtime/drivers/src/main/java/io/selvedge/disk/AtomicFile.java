@@ -14,28 +14,36 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Objects;
 
-/** Writes a file so that any reader, also after a crash, finds all of the old or of the new. */
+/**
+ * Replaces files atomically, so that a reader sees either the complete old content or the complete new content, even after a crash.
+ */
 public final class AtomicFile {
     private AtomicFile() {}
 
     /**
-     * Makes missing folders. The text lies in a hidden file {@code .NAME.tmp} until it is whole.
+     * Atomically writes UTF-8 text to a file, creating missing parent directories. The text is first written to the hidden file {@code .NAME.tmp}, which is then renamed.
      */
     public static void write(Path file, String text) throws IOException {
         write(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The same, of bytes. */
+    /**
+     * Atomically writes bytes to a file, creating missing parent directories.
+     */
     public static void write(Path file, byte[] content) throws IOException {
         write(file, content, AtomicFile::create);
     }
 
-    /** The same, of a text that only the file's owner may ever read. */
+    /**
+     * Atomically writes UTF-8 text to a file that only its owner can read, even while it is being written.
+     */
     public static void writeSecret(Path file, String text) throws IOException {
         writeSecret(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The same, of bytes. */
+    /**
+     * Atomically writes bytes to a file that only its owner can read, even while it is being written.
+     */
     public static void writeSecret(Path file, byte[] content) throws IOException {
         write(file, content, SecretFile::create);
     }
@@ -53,8 +61,7 @@ public final class AtomicFile {
     }
 
     /**
-     * Writes files of one folder that belong together: all are whole before the first is seen, and
-     * only renamed then, within moments.
+     * Writes a group of related files into one directory. All files are fully written and synced before the first is renamed into place, which keeps the window with mixed old and new files short.
      */
     public static void writeAll(Path folder, Map<String, byte[]> files) throws IOException {
         Files.createDirectories(folder);
@@ -86,7 +93,9 @@ public final class AtomicFile {
         return FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     }
 
-    /** Removes a file for good; one that is not there is removed already. */
+    /**
+     * Deletes a file and syncs its directory, so that the deletion survives a crash. Does nothing if the file does not exist.
+     */
     public static void delete(Path file) throws IOException {
         if (Files.deleteIfExists(file)) {
             sync(folder(file));
@@ -94,15 +103,19 @@ public final class AtomicFile {
     }
 
     private static Path folder(Path file) {
-        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file has a folder");
+        return Objects.requireNonNull(file.toAbsolutePath().getParent(), "the file has no parent directory");
     }
 
-    /** Puts a file in the place of another; the folder has yet to be put on disk. */
+    /**
+     * Atomically renames a file, replacing the target. The caller must sync the directory afterwards.
+     */
     static void rename(Path from, Path to) throws IOException {
         Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 
-    /** Puts the names in a folder on disk. */
+    /**
+     * Flushes the entries of a directory to disk with fsync.
+     */
     static void sync(Path folder) throws IOException {
         try (var channel = FileChannel.open(folder, StandardOpenOption.READ)) {
             channel.force(true);

@@ -7,55 +7,72 @@ import java.io.OutputStream;
 import java.util.SortedSet;
 
 /**
- * The files of one folder, by name, as far as a store needs them. A call that fails has changed
- * nothing but what its contract names. Owned by one thread, whose calls block.
+ * The file operations that a persistent store needs, on the files of one directory.
+ * <p>A failed call has no side effects other than those in its documentation. All calls block. Not thread-safe.
  */
 public interface Disk extends AutoCloseable {
 
-    /** What a file is to hold; written from its beginning. */
+    /**
+     * A callback that writes the complete content of a file.
+     */
     @FunctionalInterface
     interface Content {
         void writeTo(OutputStream out) throws IOException;
     }
 
-    /** Takes the folder until {@link #close}; refused while somebody else has it. */
+    /**
+     * Locks the directory for exclusive use until {@link #close} is called.
+     * @throws IOException if the directory is already locked
+     */
     void lock() throws IOException;
 
-    /** The names of the files. */
+    /**
+     * Returns the names of the files in the directory.
+     */
     SortedSet<String> list() throws IOException;
 
-    /** All of a file; {@link java.nio.file.NoSuchFileException} when it is absent. */
+    /**
+     * Reads a whole file.
+     * @throws java.nio.file.NoSuchFileException if the file does not exist
+     */
     byte[] read(String name) throws IOException;
 
-    /** Exactly this part of a file; {@link java.io.EOFException} when it ends before. */
+    /**
+     * Reads exactly {@code length} bytes of a file, starting at a byte offset.
+     * @throws java.io.EOFException if the file is too short
+     */
     byte[] read(String name, long from, int length) throws IOException;
 
     /**
-     * Adds to the end of a file, which is made when it is absent. On disk only after {@link
-     * #force}: a crash before keeps any part of it, or zeros in its place. A failure may leave a
-     * part too.
+     * Appends bytes to a file, creating the file if necessary.
+     * <p>The bytes are durable only after {@link #force}. A crash before that can leave any part of them, or zeros in their place. A failed call can also leave a partial write.
      */
     void append(String name, byte[] bytes) throws IOException;
 
     /**
-     * Returns when the file, its name too, is on disk. After a failure nobody knows what of the
-     * bytes since the last success is, and forcing again does not help: cut them off.
+     * Flushes the content and the directory entry of a file to disk (fsync).
+     * <p>After a failure, the state of the bytes appended since the last successful flush is unknown, and retrying does not help. The caller must truncate those bytes.
      */
     void force(String name) throws IOException;
 
-    /** Cuts a file to a length that it has; on disk only after {@link #force}. */
+    /**
+     * Truncates a file to a length that does not exceed its current size. The change is durable only after {@link #force}.
+     */
     void truncate(String name, long length) throws IOException;
 
     /**
-     * Puts a whole file in the place of another or of none, on disk when it returns. A crash leaves
-     * all of the old or of the new; so does a failure.
+     * Atomically creates or replaces a file. The file is durable when this method returns. A crash or a failure leaves either the complete old content or the complete new content.
      */
     void replace(String name, Content content) throws IOException;
 
-    /** Removes a file, on disk when it returns; one that is not there is removed already. */
+    /**
+     * Deletes a file. The deletion is durable when this method returns. Deleting a missing file is not an error.
+     */
     void delete(String name) throws IOException;
 
-    /** Gives the folder back. */
+    /**
+     * Releases the lock on the directory.
+     */
     @Override
     void close() throws IOException;
 }

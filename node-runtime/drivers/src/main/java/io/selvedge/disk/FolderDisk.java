@@ -24,7 +24,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A folder of the machine. The files that it makes are for their owner alone. */
+/**
+ * A {@link Disk} backed by a directory on the host. New files are readable and writable only by their owner.
+ */
 public final class FolderDisk implements Disk {
     private static final Set<OpenOption> APPENDED =
             Set.of(
@@ -33,7 +35,9 @@ public final class FolderDisk implements Disk {
                     StandardOpenOption.WRITE,
                     LinkOption.NOFOLLOW_LINKS);
 
-    /** More than a node keeps of anything. */
+    /**
+     * The maximum size of a file that is read whole, in bytes. It exceeds the size of any file that a node stores.
+     */
     private static final int LENGTH_MAX = 1 << 30;
 
     private final Path folder;
@@ -45,7 +49,9 @@ public final class FolderDisk implements Disk {
         this.folder = folder;
     }
 
-    /** Makes the folder when it is absent. */
+    /**
+     * Opens a directory as a disk, creating the directory if it does not exist.
+     */
     public static FolderDisk at(Path folder) throws IOException {
         Files.createDirectories(folder);
         return new FolderDisk(folder);
@@ -82,7 +88,7 @@ public final class FolderDisk implements Disk {
         var channel = existing(name);
         while (bytes.hasRemaining()) {
             if (channel.read(bytes, from + bytes.position()) < 0) {
-                throw new EOFException("%s ends before %d".formatted(name, from + length));
+                throw new EOFException("unexpected end of file: %s is shorter than %d bytes".formatted(name, from + length));
             }
         }
         return bytes.array();

@@ -10,7 +10,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/** The right of one process to a folder. The system takes it back when the process ends. */
+/**
+ * An exclusive lock that one process has on a directory. The operating system releases the lock when the process exits.
+ */
 public final class FolderLock implements AutoCloseable {
     static final String NAME = "lock";
 
@@ -20,18 +22,23 @@ public final class FolderLock implements AutoCloseable {
         this.channel = channel;
     }
 
-    /** Takes the folder, which is there, or says that another process has it. */
+    /**
+     * Locks an existing directory.
+     * @throws IOException if another process has locked the directory
+     */
     public static FolderLock take(Path folder) throws IOException {
         var lock = tryTake(folder);
         if (lock == null) {
             throw new IOException(
-                    "another process uses %s; end it, or give this node a folder of its own"
+                    ("directory %s is in use by another process; stop that process," + " or configure a separate directory for this node")
                             .formatted(folder));
         }
         return lock;
     }
 
-    /** Takes the folder; null while another process has it. */
+    /**
+     * Locks an existing directory, or returns null if the directory is already locked.
+     */
     public static @Nullable FolderLock tryTake(Path folder) throws IOException {
         var channel =
                 FileChannel.open(

@@ -14,15 +14,15 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in memory that does what a real one does to those who trust it: it loses and tears what
- * was not forced, is full, fails to force, and rots. Deterministic. It outlives its user: a process
- * that dies is a {@link #restart}, a machine that dies is {@link #losePower}; after either it can
- * be locked again.
+ * A deterministic in-memory {@link Disk} that simulates storage faults: lost and torn unsynced writes, a full disk, fsync failures and bit corruption.
+ * <p>The disk outlives the store that uses it. {@link #restart} simulates a process crash, and {@link #losePower} simulates a host crash. After either call, the disk can be locked again.
  */
 public final class MemoryDisk implements Disk {
     private final TreeMap<String, MemoryFile> files = new TreeMap<>();
 
-    /** Files whose removal, or whose successor's name, is not on disk. */
+    /**
+     * The previous versions of files whose deletion or replacement is not yet durable.
+     */
     private final TreeMap<String, MemoryFile> before = new TreeMap<>();
 
     private boolean locked;
@@ -35,40 +35,49 @@ public final class MemoryDisk implements Disk {
     private long failTo = Long.MAX_VALUE;
 
     /**
-     * The power went away amid a call. The disk serves nobody until {@link #losePower} or {@link
-     * #restart}.
+     * Signals a simulated power failure during a disk operation. Further file operations fail until {@link #losePower} or {@link #restart} is called.
      */
     public static final class PowerCut extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private PowerCut() {
-            super("the power was cut");
+            super("simulated power failure");
         }
     }
 
-    /** The moments so far at which a cut of the power would have left something of its own. */
+    /**
+     * Returns the number of crash points passed so far. A crash point is a moment at which a power failure would leave a distinct state on disk.
+     */
     public long steps() {
         return steps;
     }
 
-    /** Cuts the power at a moment to come: 1 is the next. */
+    /**
+     * Schedules a power failure at a future crash point, where 1 means the next crash point.
+     */
     public void cutPowerAfter(long more) {
         darkAfter = steps + more;
     }
 
-    /** Undoes {@link #cutPowerAfter}, if the cut has not come yet. */
+    /**
+     * Cancels the power failure scheduled by {@link #cutPowerAfter}, if it has not happened yet.
+     */
     public void keepPower() {
         darkAfter = Long.MAX_VALUE;
     }
 
-    /** The process died and the machine did not: the disk as it is, ready to be locked again. */
+    /**
+     * Simulates a process crash on a host that stays up. The content is unchanged, and the disk can be locked again.
+     */
     public void restart() {
         locked = false;
         dark = false;
         darkAfter = Long.MAX_VALUE;
     }
 
-    /** Leaves what the disk holds after the power went, and the disk ready to be locked again. */
+    /**
+     * Simulates a reboot after a power failure by randomly discarding or tearing unsynced changes. Afterwards the disk can be locked again.
+     */
     public void losePower(RandomGenerator random) {
         before.forEach((name, old) -> {
             if (random.nextBoolean()) {
@@ -82,23 +91,33 @@ public final class MemoryDisk implements Disk {
         restart();
     }
 
-    /** Lets all files together hold no more than this. */
+    /**
+     * Limits the total size of all files, in bytes.
+     */
     public void holdAtMost(long bytes) {
         capacity = bytes;
     }
 
-    /** Makes forcings fail, of a file or of names: so many, from one to come on; 1 is the next. */
+    /**
+     * Makes future fsync operations on files or on the directory fail.
+     * @param first the first operation that fails, where 1 means the next operation
+     * @param many the number of consecutive operations that fail
+     */
     public void failForces(long first, long many) {
         failFrom = forces + first;
         failTo = failFrom + many;
     }
 
-    /** Turns over one bit of a file, on disk. */
+    /**
+     * Corrupts a file by flipping one bit.
+     */
     public void flip(String name, long bit) throws IOException {
         file(name).flip(bit);
     }
 
-    /** The bytes of all files. */
+    /**
+     * Returns the total size of all files, in bytes.
+     */
     public long size() {
         return files.values().stream().mapToLong(MemoryFile::size).sum();
     }
@@ -106,7 +125,7 @@ public final class MemoryDisk implements Disk {
     @Override
     public void lock() throws IOException {
         if (locked || dark) {
-            throw new IOException("another process uses this disk");
+            throw new IOException("the disk is in use by another process");
         }
         locked = true;
     }
@@ -128,7 +147,7 @@ public final class MemoryDisk implements Disk {
         lit();
         var file = file(name);
         if (from + length > file.size()) {
-            throw new EOFException("%s ends before %d".formatted(name, from + length));
+            throw new EOFException("unexpected end of file: %s is shorter than %d bytes".formatted(name, from + length));
         }
         return file.content((int) from, length);
     }

@@ -6,7 +6,9 @@ import java.util.Arrays;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A file of a {@link MemoryDisk}: what a reader sees, and what a loss of power may leave of it. */
+/**
+ * A file on a {@link MemoryDisk}. Tracks both the content that readers see and the part of it that would survive a power failure.
+ */
 final class MemoryFile {
     private static final int SECTOR = 512;
 
@@ -17,15 +19,21 @@ final class MemoryFile {
     private int lostFrom;
     private int lostTo;
 
-    /** What the disk holds while a cut into it is not forced yet. */
+    /**
+     * The content on disk before a truncation that has not been synced yet, or null if there is no such truncation.
+     */
     private byte @Nullable [] uncut;
 
-    /** A file that begins empty, its name not on disk. */
+    /**
+     * Creates an empty file whose directory entry is not yet durable.
+     */
     MemoryFile() {
         bytes = new byte[0];
     }
 
-    /** A file that is on disk, but for its name. */
+    /**
+     * Creates a file whose content is durable but whose directory entry is not.
+     */
     MemoryFile(byte[] whole) {
         bytes = whole.clone();
         size = whole.length;
@@ -77,7 +85,9 @@ final class MemoryFile {
         nameOnDisk = true;
     }
 
-    /** The system believes the bytes written, and they are not. */
+    /**
+     * Simulates a failed fsync: the kernel treats the unsynced bytes as written, but they never reach the disk.
+     */
     void failToForce() {
         lostFrom = lostFrom < lostTo ? Math.min(lostFrom, onDisk) : onDisk;
         lostTo = size;
@@ -87,7 +97,9 @@ final class MemoryFile {
         bytes[(int) (bit / 8)] ^= (byte) (1 << (bit % 8));
     }
 
-    /** Leaves what a loss of power may leave; some of what was not forced, torn. */
+    /**
+     * Simulates a power failure by randomly truncating or zeroing unsynced bytes, or by undoing an unsynced truncation.
+     */
     void losePower(RandomGenerator random) {
         if (lostFrom < lostTo) {
             Arrays.fill(bytes, lostFrom, lostTo, (byte) 0);

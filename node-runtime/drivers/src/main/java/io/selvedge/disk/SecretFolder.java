@@ -14,15 +14,17 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 
 /**
- * A folder of secrets in the making: only its owner can open it, and it has its name once it is
- * whole. What a crash leaves is hidden beside it, and taken up again.
+ * Creates a directory of secrets atomically. Files are written to a hidden staging directory that only the owner can open, which is renamed to the target when it is complete. After a crash, the next attempt resumes with the same staging directory.
  */
 public record SecretFolder(Path target) {
-    /** Begins it, or goes on with it; a folder that has its name already is left alone. */
+    /**
+     * Creates the staging directory, or reuses the staging directory of an interrupted attempt.
+     * @throws IOException if the target already exists
+     */
     public static SecretFolder begin(Path target) throws IOException {
         if (Files.exists(target, LinkOption.NOFOLLOW_LINKS)) {
             throw new IOException(
-                    "%s is there already, and nothing is overwritten: name a new folder"
+                    "%s already exists and will not be overwritten; specify a new directory"
                             .formatted(target));
         }
         var folder = new SecretFolder(target);
@@ -41,7 +43,9 @@ public record SecretFolder(Path target) {
         return Files.exists(half(), LinkOption.NOFOLLOW_LINKS);
     }
 
-    /** Where its files lie until it is whole. */
+    /**
+     * Returns the hidden staging directory that contains the files until {@link #finish} is called.
+     */
     public Path half() {
         return parent().resolve("." + target.getFileName() + ".half");
     }
@@ -54,13 +58,17 @@ public record SecretFolder(Path target) {
         AtomicFile.delete(half().resolve(name));
     }
 
-    /** The text that was put there by now, or before a crash; {@code otherwise} without one. */
+    /**
+     * Returns the text of a staged file, which may have been written before a crash, or {@code otherwise} if the file does not exist.
+     */
     public String text(String name, String otherwise) throws IOException {
         var file = half().resolve(name);
         return Files.exists(file) ? SecretFile.text(file, SecretFile.KEY_MAX) : otherwise;
     }
 
-    /** Gives it its name, once everything in it is on disk. */
+    /**
+     * Flushes all staged files to disk and then renames the staging directory to the target.
+     */
     public void finish() throws IOException {
         try (var files = Files.list(half())) {
             for (var file : files.toList()) {
@@ -73,7 +81,7 @@ public record SecretFolder(Path target) {
     }
 
     private Path parent() {
-        return Objects.requireNonNull(target.toAbsolutePath().getParent(), "a folder has a parent");
+        return Objects.requireNonNull(target.toAbsolutePath().getParent(), "the target directory has no parent");
     }
 
     private static void force(Path path) throws IOException {

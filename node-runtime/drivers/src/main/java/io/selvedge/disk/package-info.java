@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Files that a crash leaves whole: {@link io.selvedge.disk.AtomicFile}, and {@link
- * io.selvedge.disk.Disk}, the port to a folder, with a twin in memory that loses what real disks
- * lose.
+ * Crash-safe file access. {@link io.selvedge.disk.AtomicFile} replaces single files atomically. {@link io.selvedge.disk.Disk} abstracts a storage directory and has an in-memory implementation that simulates data loss.
  */
 @NullMarked
 package io.selvedge.disk;

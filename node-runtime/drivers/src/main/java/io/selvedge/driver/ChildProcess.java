@@ -13,12 +13,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of the machine's own programs that runs beside this process and tells what it sees, line by
- * line. It dies with the thread that started it, so with this process at the latest, also when that
- * is killed: start it in a platform thread of its own. Any thread may end it.
+ * A long-running host program, such as {@code ip monitor}, whose output is read line by line.
+ * <p>The kernel kills the program when the thread that started it exits, so the program cannot outlive the JVM, even if the JVM is killed. Start it from a dedicated platform thread. Any thread may close it.
  */
 public final class ChildProcess implements AutoCloseable {
-    /** More than any line has that is understood; the rest of a longer one is dropped. */
+    /**
+     * The maximum length of an output line, in characters. Longer lines are truncated; no line that callers parse is that long.
+     */
     static final int LINE_MAX = 16 * 1024;
 
     private final Process process;
@@ -31,7 +32,9 @@ public final class ChildProcess implements AutoCloseable {
                         new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     }
 
-    /** Starts a program; what it complains about are lines, too. */
+    /**
+     * Starts a program, with its standard error merged into its standard output.
+     */
     public static ChildProcess start(Commands commands, List<String> command) throws IOException {
         var line = new ArrayList<>(commands.prefix());
         line.addAll(List.of("setpriv", "--pdeathsig", "KILL"));
@@ -44,7 +47,9 @@ public final class ChildProcess implements AutoCloseable {
                         .start());
     }
 
-    /** The next line; null when the program has ended. */
+    /**
+     * Blocks until the next output line is available and returns it, or returns null if the program has exited.
+     */
     public @Nullable String readLine() throws IOException {
         int next = lines.read();
         if (next < 0) {
@@ -60,7 +65,7 @@ public final class ChildProcess implements AutoCloseable {
     }
 
     /**
-     * Ends it if a signal has stopped it: it would be silent for ever, as it is when all is well.
+     * Kills the program if a signal such as SIGSTOP has suspended it. A suspended monitor prints nothing, which cannot be distinguished from having nothing to report.
      */
     public void endIfStopped() {
         try {
@@ -68,7 +73,7 @@ public final class ChildProcess implements AutoCloseable {
                 close();
             }
         } catch (IOException ended) {
-            // Who reads it hears of that.
+            // The process has exited, which the reader sees as end of stream.
         }
     }
 

@@ -17,9 +17,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
 /**
- * Runs the machine's own programs, each to its end, behind a prefix such as {@code ip netns exec
- * NS}; in production the prefix is empty. Output is bounded, time is bounded, messages are in
- * English ({@code LC_ALL=C}). Any thread may call.
+ * Runs host programs to completion, with limits on run time and output size. Programs run with {@code LC_ALL=C}, so their messages are in English. Thread-safe.
+ * @param prefix the words to put before every command, such as {@code ip netns exec NS}; empty in production
+ * @param timeout the maximum run time of one command
  */
 public record Commands(List<String> prefix, Duration timeout) {
     private static final int OUTPUT_BYTES_MAX = 32 << 20;
@@ -33,10 +33,15 @@ public record Commands(List<String> prefix, Duration timeout) {
         this(prefix, TIMEOUT);
     }
 
-    /** How a program ended, whatever its exit code. */
+    /**
+     * The exit code and output of a finished program.
+     */
     public record Output(int exit, String stdout, String stderr) {}
 
-    /** The standard output of a program that must succeed. */
+    /**
+     * Runs a program with the given standard input and returns its standard output.
+     * @throws IOException if the program times out or exits with a non-zero code
+     */
     public String run(String input, String... command) throws IOException {
         var output = attempt(Map.of(), input, List.of(command));
         if (output.exit() != 0) {
@@ -45,17 +50,19 @@ public record Commands(List<String> prefix, Duration timeout) {
         return output.stdout();
     }
 
-    /** Names the command, its exit code and the first lines of what it complained about. */
+    /**
+     * Creates an exception that reports a failed command, its exit code and the first lines of its error output.
+     */
     public IOException failed(List<String> command, Output output) {
         var text = output.stderr().isBlank() ? output.stdout() : output.stderr();
         var complaint = text.lines().limit(5).map(String::strip).collect(Collectors.joining("; "));
         return new IOException(
-                "'%s' ended with exit code %d: %s"
+                "command '%s' failed with exit code %d: %s"
                         .formatted(String.join(" ", command), output.exit(), complaint));
     }
 
     /**
-     * Runs a program with the input and, beside the inherited ones, these environment variables.
+     * Runs a program with the given standard input and additional environment variables. A non-zero exit code is returned to the caller and is not treated as an error.
      */
     public Output attempt(Map<String, String> environment, String input, List<String> command)
             throws IOException {
@@ -71,7 +78,7 @@ public record Commands(List<String> prefix, Duration timeout) {
             Thread.ofVirtual().name("command-input").start(() -> feed(process, input));
             if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
                 throw new IOException(
-                        "'%s' did not end within %s; is the machine overloaded?"
+                        ("command '%s' timed out after %s; check whether the host is" + " overloaded")
                                 .formatted(String.join(" ", command), timeout));
             }
             return new Output(process.exitValue(), rest(stdout), rest(stderr));
@@ -79,10 +86,10 @@ public record Commands(List<String> prefix, Duration timeout) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted while running " + line);
         } catch (ExecutionException unread) {
-            throw new IOException("cannot read the output of " + command, unread.getCause());
+            throw new IOException("failed to read the output of " + command, unread.getCause());
         } catch (TimeoutException heldOpen) {
             throw new IOException(
-                    "'%s' ended, but a program that it started holds its output open"
+                    ("command '%s' exited, but one of its child processes still has" + " the output stream open")
                             .formatted(String.join(" ", command)),
                     heldOpen);
         } finally {
@@ -99,7 +106,8 @@ public record Commands(List<String> prefix, Duration timeout) {
         try (var stdin = process.getOutputStream()) {
             stdin.write(input.getBytes(StandardCharsets.UTF_8));
         } catch (IOException closedEarly) {
-            // The program ended before it read everything: its exit code and stderr say why.
+            // The program exited before reading all input. Its exit code and stderr give the
+            // reason.
         }
     }
 
@@ -108,7 +116,7 @@ public record Commands(List<String> prefix, Duration timeout) {
                 new FutureTask<>(() -> {
                     byte[] bytes = stream.readNBytes(OUTPUT_BYTES_MAX);
                     if (stream.read() >= 0) {
-                        throw new IOException("more than " + OUTPUT_BYTES_MAX + " bytes of output");
+                        throw new IOException("the command output exceeds " + OUTPUT_BYTES_MAX + " bytes");
                     }
                     return new String(bytes, StandardCharsets.UTF_8);
                 });

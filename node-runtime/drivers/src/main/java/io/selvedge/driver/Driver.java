@@ -9,28 +9,30 @@ import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One part of the machine that Selvedge keeps as planned.
- *
- * <p>Both methods block and are called by one thread at a time. An {@link IOException} means that
- * the machine did not do it, and its message says what to do; the caller observes again and retries
- * with back-off, so a half-applied diff is repaired. What is not ours is neither reported nor
- * touched.
+ * Reads and changes one kind of host state, such as routes or nftables rules, so that it can be reconciled with the node's plan (its desired state).
+ * <p>The methods block and are called by one thread at a time. An {@link IOException} means that the operation failed, and its message explains how to fix the problem. The caller then observes again and retries with backoff, which repairs a partially applied diff. Resources that Selvedge does not manage are neither reported nor changed.
  */
 public interface Driver<R extends Resource> {
-    /** The short name under which operations are counted: ip, nft, cni, ipsec. */
+    /**
+     * Returns the short name that labels this driver's operations in metrics: ip, nft, cni or ipsec.
+     */
     String name();
 
-    /** The keys of all resources of ours that stand now, as {@link Resource#key} words them. */
+    /**
+     * Returns the {@link Resource#key} of every managed resource that currently exists on the host.
+     */
     SortedSet<String> observe() throws IOException;
 
     /**
-     * What somebody else has on the machine that keeps this part from serving, in words that say
-     * what to do; null while there is nothing. Asked for when all is as planned.
+     * Describes foreign configuration on the host that prevents this driver's resources from working, and how to fix it. Called only when the host matches the plan.
+     * @return a message for the operator, or null if there is no conflict
      */
     default @Nullable String hindrance() throws IOException {
         return null;
     }
 
-    /** Makes exactly this difference. Additions come before removals where both could overlap. */
+    /**
+     * Applies exactly the given diff to the host. Additions are applied before removals wherever the two could overlap.
+     */
     void apply(Diff<R> diff) throws IOException;
 }

@@ -8,36 +8,42 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The IKE daemon: keys and connections as resources, security associations as what came of them.
- * The daemon is a process of its own and outlives this one.
+ * The driver for an IKE daemon. It reconciles keys and connection definitions, and it lists and controls the resulting security associations (SAs). The daemon is a separate process that outlives the JVM.
  */
 public interface IpsecBackend extends Driver<IpsecResource> {
 
-    /** All IKE associations that the daemon has now, of connections planned or not. */
+    /**
+     * Returns all current IKE SAs of the daemon, including those of connections that are not in the plan.
+     */
     List<IkeSa> associations() throws IOException;
 
     /**
-     * Starts to initiate the connection's child and returns at once; associations tell the rest.
+     * Initiates the main CHILD_SA of a connection and returns immediately. The outcome is visible in {@link #associations}.
      */
     void initiate(IpsecResource.Connection connection) throws IOException;
 
-    /** Starts to add the connection's second child to its association, and returns at once. */
+    /**
+     * Initiates the transit CHILD_SA of a connection within its existing IKE SA, and returns immediately.
+     */
     void widen(IpsecResource.Connection connection) throws IOException;
 
     /**
-     * Starts to replace a child by one with new keys, and returns at once; nothing if it is gone.
+     * Starts rekeying a CHILD_SA and returns immediately. Does nothing if the CHILD_SA no longer exists.
      */
     void rekey(long child) throws IOException;
 
-    /** Ends an IKE association by its id, children included, without waiting for the peer. */
+    /**
+     * Deletes an IKE SA and its CHILD_SAs without waiting for the peer to respond.
+     */
     void terminate(long id) throws IOException;
 
-    /** Runs the listener, on any thread, whenever an association comes, goes or is rekeyed. */
+    /**
+     * Registers a listener that runs, on any thread, whenever an SA is established, deleted or rekeyed.
+     */
     void onChange(Runnable listener);
 
     /**
-     * Runs the listener, on any thread, when the daemon answers again after it was away: the new
-     * one may hold nothing of ours.
+     * Registers a listener that runs, on any thread, when the connection to the daemon is re-established. A restarted daemon may have lost all keys and connections.
      */
     void onReturn(Runnable listener);
 }

@@ -6,13 +6,14 @@ import io.selvedge.plan.service.RunningPod;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Port: the pods that a machine really runs. Blocks for seconds at most; used by one thread. */
+/**
+ * Lists the pods that are actually running on this host. A call blocks for a few seconds at most. Not thread-safe.
+ */
 @FunctionalInterface
 public interface PodSource {
     /**
-     * The pods of one moment.
-     *
-     * @param source who says so, for people
+     * The pods that were running at one point in time.
+     * @param source a human-readable description of where the list came from
      */
     record Reading(String source, List<RunningPod> pods) {
         public Reading {
@@ -20,6 +21,8 @@ public interface PodSource {
         }
     }
 
-    /** Null when nobody on the machine can tell, which is not that there are none. */
+    /**
+     * Returns the running pods, or null if no source on the host is available. Null means unknown, not that there are no pods.
+     */
     @Nullable Reading read();
 }

@@ -8,20 +8,25 @@ import java.nio.file.Path;
 import java.util.regex.Pattern;
 
 /**
- * Whether this machine has more to do than its processors can: then what can wait has to, or what
- * cannot wait starves. By pressure stall information (PSI) and the run queue: tasks that a limit of
- * their own holds back wait, too, while processors idle. Thread-safe.
+ * Detects whether the host's CPUs are overloaded, so that low-priority work can be delayed in favor of urgent work. Thread-safe.
+ * <p>Uses both pressure stall information (PSI) and the run queue length, because PSI also counts tasks that are throttled by their own CPU limit while processors are idle.
  */
 public final class Pressure {
-    /** The share of time, in percent, in which some task waits for a processor. */
+    /**
+     * The PSI threshold for CPU overload: the percentage of time in which at least one task waits for a processor.
+     */
     private static final int HIGH = 60;
 
-    /** Tasks that run or wait to, for each processor, where a kernel has no PSI. */
+    /**
+     * The number of runnable tasks per processor above which the host is considered overloaded if the kernel has no PSI.
+     */
     private static final int QUEUE = 3;
 
     private static final Pattern SOME = Pattern.compile("some avg10=(\\d+).*", Pattern.DOTALL);
 
-    /** The fourth field of proc_loadavg(5): "running/all". */
+    /**
+     * Matches the fourth field of proc_loadavg(5), which has the form "runnable/total".
+     */
     private static final Pattern RUNNING = Pattern.compile("(\\d+)/\\d+");
 
     private final Path proc;
@@ -31,13 +36,17 @@ public final class Pressure {
         this(Path.of("/proc"), Runtime.getRuntime().availableProcessors());
     }
 
-    /** With what stands in a folder like {@code /proc}. */
+    /**
+     * Creates a detector that reads from the given directory instead of {@code /proc}.
+     */
     Pressure(Path proc, int processors) {
         this.proc = proc;
         this.processors = processors;
     }
 
-    /** As of the last seconds; false when the kernel does not tell. */
+    /**
+     * Returns whether the CPUs were overloaded during the last few seconds. Returns false if the kernel provides no load data.
+     */
     public boolean isHigh() {
         try {
             var some = SOME.matcher(Files.readString(proc.resolve("pressure/cpu")));

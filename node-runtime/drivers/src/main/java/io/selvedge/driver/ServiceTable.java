@@ -10,33 +10,40 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Port: the rules by which a machine sends connections to services on. Too many to be looked at for
- * each change, so it is told what changes. Its methods block, and are called by one thread at a
- * time; those that change anything give how many operations that took. After an {@link IOException}
- * the caller has it {@link #hold} all.
+ * Manages the host rules that load-balance connections from Kubernetes Service addresses to backends. There are too many rules to read back on every change, so callers pass incremental changes.
+ * <p>The methods block and are called by one thread at a time. Methods that modify rules return the number of operations performed. After an {@link IOException}, the caller must resynchronize with {@link #hold}.
  */
 public interface ServiceTable extends AutoCloseable {
-    /** Gives frontends, one after the other. */
+    /**
+     * Supplies Service frontends one at a time.
+     */
     @FunctionalInterface
     interface Frontends {
         void forEach(Consumer<Frontend> taker);
     }
 
-    /** Looks at what the machine has, and does the difference. */
+    /**
+     * Performs a full synchronization: reads the current rules and applies the difference to the given frontends.
+     */
     int hold(ServiceBaseConfig ground, Frontends all) throws IOException;
 
-    /** Does this difference at once, without a look. */
+    /**
+     * Replaces the frontends in {@code before} with those in {@code after}, without reading the current rules.
+     */
     int change(List<Frontend> before, List<Frontend> after) throws IOException;
 
-    /** Takes all away. */
+    /**
+     * Removes all Service rules from the host.
+     */
     int remove() throws IOException;
 
-    /** Whether nothing at all can have happened to it that it did not do itself. */
+    /**
+     * Returns true only if no other program can have modified the Service rules.
+     */
     boolean isUntouched() throws IOException;
 
     /**
-     * Who else on the machine answers for services, and which of the two comes first; null for
-     * nobody.
+     * Describes another Service proxy on the host, such as kube-proxy, and which proxy takes precedence. Returns null if there is no other proxy.
      */
     @Nullable String rival() throws IOException;
 

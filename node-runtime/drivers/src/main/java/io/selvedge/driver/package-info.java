@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The machine as a few ports: what stands, and what to change. A driver translates and never
- * decides. Each port has a twin in memory among the tests, and one contract test for both.
+ * Interfaces for reading and changing the network state of the host. A driver translates the desired state into host operations and makes no decisions of its own. Each interface has an in-memory fake for tests, and one contract test covers both the fake and the real driver.
  */
 @NullMarked
 package io.selvedge.driver;

@@ -12,10 +12,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link Disk} does while nothing fails. */
+/**
+ * Contract tests that every {@link Disk} implementation must pass when no I/O fault is injected.
+ */
 abstract class DiskContract {
 
-    /** The same folder, through another pair of hands. */
+    /**
+     * Opens a handle to the directory under test. All calls within one test refer to the same directory.
+     */
     abstract Disk disk() throws IOException;
 
     @Test
@@ -60,7 +64,7 @@ abstract class DiskContract {
                                     "file",
                                     out -> {
                                         out.write(bytes("ne"));
-                                        throw new IOException("broken off");
+                                        throw new IOException("simulated write failure");
                                     }));
 
             assertThat(disk.read("file")).asString().isEqualTo("old");

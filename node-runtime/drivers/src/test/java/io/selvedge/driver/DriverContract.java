@@ -16,25 +16,37 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** What the reconciler relies on: applying a difference gives what was desired, and no more. */
+/**
+ * Contract tests for the {@link Driver} behavior that the reconciler relies on: applying a diff produces exactly the desired state.
+ */
 public abstract class DriverContract<R extends Resource> {
-    private static final Reason TEST = new Reason("a test wants it", List.of());
+    private static final Reason TEST = new Reason("required by a test", List.of());
 
-    /** A driver on the machine under test, as after a start of the process: without memory. */
+    /**
+     * Returns a driver for the host under test that has no cached state, as after a process restart.
+     */
     protected abstract Driver<R> opened() throws IOException;
 
-    /** What to plan at first. */
+    /**
+     * Returns the resources of the initial plan.
+     */
     protected abstract List<R> first();
 
-    /** What to plan later: some of the first, and others. */
+    /**
+     * Returns the resources of a later plan, which keeps some resources of the initial plan and adds new resources.
+     */
     protected abstract List<R> second();
 
-    /** Keys that nobody can take away, only replace: a setting of the kernel. */
+    /**
+     * Returns whether the resource with this key can be changed but never removed, such as a kernel setting.
+     */
     protected boolean isLasting(String key) {
         return false;
     }
 
-    /** Takes away, behind the driver's back, what the key names; true if it did. */
+    /**
+     * Removes the resource with this key from the host without using the driver, to simulate drift.
+     */
     protected abstract void drift(String key) throws IOException;
 
     protected static <R extends Resource> SortedMap<String, Planned<R>> desired(List<R> resources) {
@@ -47,7 +59,9 @@ public abstract class DriverContract<R extends Resource> {
         return Diff.between(opened().observe(), desired(resources));
     }
 
-    /** Reconciles as a node does: observe, diff, apply, with a driver that remembers nothing. */
+    /**
+     * Reconciles as the node agent does (observe, diff, apply), using a driver without cached state.
+     */
     protected void reconcile(List<R> resources) throws IOException {
         opened().apply(towards(resources));
     }
@@ -56,8 +70,8 @@ public abstract class DriverContract<R extends Resource> {
         var driver = opened();
         for (int look = 0; look < 2; look++) {
             var diff = Diff.between(driver.observe(), desired(resources));
-            assertThat(diff.add()).as("what is missing at look %d", look).isEmpty();
-            assertThat(diff.remove()).as("too much at look %d", look).allMatch(this::isLasting);
+            assertThat(diff.add()).as("missing resources in observation %d", look).isEmpty();
+            assertThat(diff.remove()).as("unexpected resources in observation %d", look).allMatch(this::isLasting);
         }
     }
 
@@ -112,7 +126,7 @@ public abstract class DriverContract<R extends Resource> {
                 reconcile(first());
                 drift(resource.key());
                 assertThat(towards(first()).add())
-                        .as("after loss of " + resource.key())
+                        .as("resources to add after removing " + resource.key())
                         .isNotEmpty();
                 reconcile(first());
                 assertStanding(first());

@@ -32,7 +32,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Test;
 
-/** What every IPsec backend does alike, told between two nodes, {@code left} and {@code right}. */
+/**
+ * Contract tests that every {@link IpsecBackend} must pass. The tests connect two nodes, {@code left} and {@code right}.
+ */
 public abstract class IpsecBackendContract {
     protected static final OwnIkeKey LEFT_KEY = newKey();
     protected static final OwnIkeKey RIGHT_KEY = newKey();
@@ -40,12 +42,16 @@ public abstract class IpsecBackendContract {
     private static final SortedSet<Cidr> LEFT = cidrs("10.50.1.0/24", "100.71.0.1/32");
     private static final SortedSet<Cidr> RIGHT = cidrs("10.50.2.0/24", "100.71.0.2/32");
 
-    /** Both nodes hold the first address of each of their selectors. */
+    /**
+     * Returns the backend of the left node. Each node must have the first address of each of its local traffic selectors.
+     */
     protected abstract IpsecBackend left();
 
     protected abstract IpsecBackend right();
 
-    /** Another backend on the daemon that runs, as after the JVM started anew. */
+    /**
+     * Returns a new backend for the left node's running IKE daemon, as after a JVM restart.
+     */
     protected abstract IpsecBackend leftReopened() throws IOException;
 
     protected abstract void loadForeignConnection(String name) throws IOException;
@@ -409,7 +415,7 @@ public abstract class IpsecBackendContract {
     }
 
     private static Planned<IpsecResource> planned(IpsecResource resource) {
-        return new Planned<>(resource, new Reason("the contract", List.of()));
+        return new Planned<>(resource, new Reason("required by the contract test", List.of()));
     }
 
     protected static SortedSet<Cidr> cidrs(String... texts) {

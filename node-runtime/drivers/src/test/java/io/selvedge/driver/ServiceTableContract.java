@@ -20,7 +20,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link ServiceTable} does. */
+/**
+ * Contract tests that every {@link ServiceTable} implementation must pass.
+ */
 public abstract class ServiceTableContract {
     protected static final ServiceBaseConfig GROUND =
             new ServiceBaseConfig(
@@ -35,7 +37,9 @@ public abstract class ServiceTableContract {
 
     protected abstract ServiceTable table();
 
-    /** Has somebody else take from it. */
+    /**
+     * Deletes part of the table's content, as another program might.
+     */
     protected abstract void tamper();
 
     @Test
@@ -98,7 +102,9 @@ public abstract class ServiceTableContract {
         return frontend(Frontend.Kind.CLUSTER_IP, address, Frontend.Protocol.TCP, 80, 0, backends);
     }
 
-    /** Its backends listen on 8080. */
+    /**
+     * Returns a frontend whose backends listen on port 8080.
+     */
     protected static Frontend frontend(
             Frontend.Kind kind,
             String address,

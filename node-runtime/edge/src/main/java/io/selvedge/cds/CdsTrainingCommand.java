@@ -75,17 +75,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code selvedge train}: does on loopback what a node does at its start, loads what it needs
- * later, and ends. The build runs it to record the classes of a node in an archive that nodes then
- * map instead of loading.
+ * A hidden command that the build runs to create the JVM's class data sharing (CDS) archive. It starts two nodes on loopback addresses, loads the classes that a node needs later, and exits. Nodes then map the archive instead of loading these classes from jars.
  */
 @Command(
         name = "train",
         hidden = true,
-        description = "Record the class archive of a build.",
+        description = "Load the classes for the JVM's class data sharing (CDS) archive. Used by" + " the build.",
         footer = "  selvedge train --folder keys")
 public final class CdsTrainingCommand implements Callable<Integer> {
-    /** Where the two nodes are; {@code train-keys} certifies the same. */
+    /**
+     * The loopback address of the cloud node in the training run. The certificates generated for the run must be issued for this address and for {@link #EDGE}.
+     */
     public static final IpAddress CLOUD = IpAddress.parse("127.0.78.1");
 
     public static final IpAddress EDGE = IpAddress.parse("127.0.78.2");
@@ -94,8 +94,8 @@ public final class CdsTrainingCommand implements Callable<Integer> {
     @Option(
             names = "--folder",
             required = true,
-            paramLabel = "FOLDER",
-            description = "What train-keys made.")
+            paramLabel = "DIR",
+            description = "Directory with the keys and certificates that were generated for the" + " training run.")
     private Path folder = Path.of("");
 
     private final SecureRandom random = new SecureRandom();
@@ -129,14 +129,14 @@ public final class CdsTrainingCommand implements Callable<Integer> {
                 granted.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
                 authority.answer("GET /v1/status");
             }
-            // A node comes to most of them within its first minute.
+            // A node loads most of these classes within its first minute.
             ClassPreloader.loadWith(
                     Node.class, Commands.class, View.class, ViciClient.class, DnsServer.class);
             resolve(port);
             rehearse();
             act(fabric);
             System.out.printf(
-                    "up after %d ms%n", Duration.between(started, Instant.now()).toMillis());
+                    "training run finished after %d ms%n", Duration.between(started, Instant.now()).toMillis());
         } finally {
             fabric.terminate();
         }
@@ -161,14 +161,16 @@ public final class CdsTrainingCommand implements Callable<Integer> {
         while (plane.members().stream().filter(member -> member.status().equals("Up")).count()
                 < 2) {
             if (System.nanoTime() > deadline) {
-                throw new IOException("two nodes on loopback did not find each other");
+                throw new IOException("timed out waiting for the two loopback nodes to form an Akka cluster");
             }
-            // A poll: membership has no signal to wait for.
+            // Poll, because cluster membership offers no signal to wait for.
             LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
         }
     }
 
-    /** What a node does once it runs, here with nobody: signs, reads, gossips and answers. */
+    /**
+     * Exercises the code for signing, parsing and gossiping records and for JSON, without any peers.
+     */
     private void rehearse() throws IOException {
         var keys = RecordKeys.generate(random);
         var self = new Subject("train", "edge");
@@ -187,7 +189,9 @@ public final class CdsTrainingCommand implements Callable<Integer> {
         JSON.std.mapFrom(JSON.std.asString(Map.of("nodes", List.of(self.uid()))));
     }
 
-    /** Has a name server answer for a name of its own, and fail at another. */
+    /**
+     * Starts a DNS server and sends it one query that it answers locally and one that fails upstream.
+     */
     private void resolve(int port) throws IOException {
         var self = new Subject("train", "edge");
         var view = View.of(List.of(), RecordKeys.generate(random).recordKey());
@@ -238,7 +242,9 @@ public final class CdsTrainingCommand implements Callable<Integer> {
         }
     }
 
-    /** Its parts are actors that are begun anew when they fail; they run commands, and wait. */
+    /**
+     * Exercises the code that the node agent's actors use: supervision with backoff, timers, child processes and virtual threads.
+     */
     private static void act(ActorSystem<?> fabric) throws IOException {
         var acted = new CompletableFuture<String>();
         var again =

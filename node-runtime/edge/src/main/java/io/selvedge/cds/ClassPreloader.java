@@ -17,16 +17,14 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 
 /**
- * Loads all that Selvedge has in some jars, as if all of it had run once: so a class archive takes
- * it. One class that it lacks has a JVM open every jar.
+ * Loads every Selvedge class in the given jars and links its lambdas, so that the JVM's class data sharing (CDS) archive includes them. A single class that is missing from the archive makes the JVM open every jar.
  */
 public final class ClassPreloader {
     private ClassPreloader() {}
 
     /**
-     * Loads them; in a build's folders of classes there is nothing to record.
-     *
-     * @param each one class of each jar
+     * Loads all Selvedge classes from the jars that contain the given classes. Class directories are skipped, because CDS cannot archive them.
+     * @param each one class from each jar
      */
     public static void loadWith(Class<?>... each) throws IOException {
         for (var from : each) {
@@ -47,13 +45,12 @@ public final class ClassPreloader {
         try {
             makeLambdas(Class.forName(name, false, ClassPreloader.class.getClassLoader()));
         } catch (Throwable ofTheCloud) {
-            // It stands on a library that is not here.
+            // The class depends on a cloud-only library that is not on the class path.
         }
     }
 
     /**
-     * An archive takes only lambdas that were made, once for each place, while their outermost
-     * class was linked.
+     * Links all lambdas of a class. CDS archives a lambda only if it was created, once per call site, while its outermost class was linked.
      */
     private static void makeLambdas(Class<?> type) throws Throwable {
         var _ = type.getNestHost().getDeclaredConstructors();

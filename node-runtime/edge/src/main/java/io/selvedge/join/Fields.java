@@ -13,9 +13,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Lines {@code name=value}, which people can read and no value of ours has to be escaped in: how
- * invitations are written down, and what is said when a node joins. Whoever reads one takes what it
- * knows. What is wrong in it is an {@link IllegalArgumentException}.
+ * A set of {@code name=value} lines, the text format of invitations and of join requests and responses. The format is human-readable, and no value that Selvedge writes needs escaping. Readers ignore unknown fields. Malformed or missing fields cause an {@link IllegalArgumentException}.
  */
 public record Fields(SortedMap<String, String> byName) {
     public Fields {
@@ -28,7 +26,7 @@ public record Fields(SortedMap<String, String> byName) {
             int equals = line.indexOf('=');
             if (equals < 1
                     || byName.put(line.substring(0, equals), line.substring(equals + 1)) != null) {
-                throw new IllegalArgumentException("not lines of name=value");
+                throw new IllegalArgumentException("expected name=value lines with unique names");
             }
         }
         return new Fields(byName);
@@ -57,7 +55,7 @@ public record Fields(SortedMap<String, String> byName) {
     public String text(String name) {
         var value = byName.get(name);
         if (value == null || value.isEmpty()) {
-            throw new IllegalArgumentException("no " + name + " in it");
+            throw new IllegalArgumentException("the field " + name + " is missing");
         }
         return value;
     }
@@ -74,11 +72,13 @@ public record Fields(SortedMap<String, String> byName) {
         try {
             return Instant.parse(text(name));
         } catch (DateTimeParseException wrong) {
-            throw new IllegalArgumentException(name + " is no time", wrong);
+            throw new IllegalArgumentException("the field " + name + " is not a valid timestamp", wrong);
         }
     }
 
-    /** Names alone: values may be secret. */
+    /**
+     * Returns only the field names, because values may be secret.
+     */
     @Override
     public String toString() {
         return "Fields" + byName.keySet();

@@ -13,8 +13,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * What a machine has to know to become one certain node of one certain fabric, in one text. Whoever
- * has that text first is the node. All but its name, end and secret is the {@link JoinEndpoint}.
+ * An invitation that lets one host join a specific fabric as a specific node. It is passed around as a single secret token, and the first host that presents the token becomes the node. All components except the node name, the expiry time and the secret make up the {@link JoinEndpoint}.
  */
 public record Invitation(
         String node,
@@ -32,11 +31,14 @@ public record Invitation(
         askAt = List.copyOf(askAt);
     }
 
-    /** Reads a {@link #token}; line breaks that a terminal or a mail put in do no harm. */
+    /**
+     * Parses a {@link #token}. Whitespace, such as line breaks inserted by a terminal or an email client, is ignored.
+     * @throws IllegalArgumentException if the token is malformed or is not for a specific node
+     */
     public static Invitation parse(String token) {
         if (read(token, fields -> fields.has("server") && !fields.has("node"))) {
             throw new IllegalArgumentException(
-                    "this invites no certain node: name a token of Kubernetes' with --token-file");
+                    "this invitation is not for a specific node: pass a Kubernetes" + " service account token with --token-file");
         }
         return read(
                 token,
@@ -52,19 +54,21 @@ public record Invitation(
         var whole = token.replaceAll("\\s", "");
         try {
             if (!whole.startsWith(PREFIX)) {
-                throw new IllegalArgumentException("it does not begin with " + PREFIX);
+                throw new IllegalArgumentException("it does not start with " + PREFIX);
             }
             byte[] text = Base64.getUrlDecoder().decode(whole.substring(PREFIX.length()));
             return as.apply(Fields.parse(new String(text, StandardCharsets.UTF_8)));
         } catch (IllegalArgumentException wrong) {
             throw new IllegalArgumentException(
-                    "this is no whole invitation (%s): copy all that 'selvedge invite' printed"
+                    ("the invitation is incomplete or invalid (%s): copy the entire" + " token that 'selvedge invite' printed")
                             .formatted(wrong.getMessage()),
                     wrong);
         }
     }
 
-    /** The text that is handed over: letters, digits, {@code -} and {@code _}. */
+    /**
+     * Encodes the invitation as a token that consists of letters, digits, {@code -} and {@code _}.
+     */
     public String token() {
         var entrance = new JoinEndpoint(fabric, askAt, server, root, authority, ca);
         return written(
@@ -78,7 +82,9 @@ public record Invitation(
                         .encodeToString(fields.text().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Of the key that a node proves in IKE and TLS: SHA-256 over its SubjectPublicKeyInfo. */
+    /**
+     * Returns the fingerprint of the key that a node uses for IKE and TLS: the SHA-256 hash of its SubjectPublicKeyInfo.
+     */
     public static Bytes fingerprint(IkeKey key) {
         return Sha256.of(key.spki());
     }

@@ -15,14 +15,14 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 
 /**
- * Makes of this machine the node that an invitation names. Whatever interrupts it, the same again
- * goes on with the same keys, until it is {@link #settle settled}.
- *
- * @param folder that the node will start from; not there yet
- * @param clock of this machine
+ * Enrolls this host as the node that an invitation names. An interrupted join can be repeated and resumes with the same keys, until {@link #settle} is called.
+ * @param folder the enrollment directory to create; it must not exist yet
+ * @param clock this host's clock
  */
 public record InvitationJoin(Invitation invitation, Path folder, InstantSource clock) {
-    /** For which invitation the keys were made. */
+    /**
+     * The name of the marker file that records for which invitation the keys were generated.
+     */
     private static final String MARK = "invitation";
 
     private static final int MARK_MAX = 1_024;
@@ -31,7 +31,9 @@ public record InvitationJoin(Invitation invitation, Path folder, InstantSource c
         this(invitation, folder, InstantSource.system());
     }
 
-    /** Gives what the node was granted, once its folder is whole. */
+    /**
+     * Joins the fabric, writes the enrollment directory, and returns the node's grant.
+     */
     public NodeGrant join() throws IOException {
         return join(JoinClient.JOIN, begin(MARK, mark()));
     }
@@ -56,13 +58,17 @@ public record InvitationJoin(Invitation invitation, Path folder, InstantSource c
         }
     }
 
-    /** Whether this very invitation has filled the folder, and nothing was settled since. */
+    /**
+     * Returns whether this invitation has already produced the enrollment directory, and {@link #settle} has not been called since.
+     */
     public boolean isFulfilled() throws IOException {
         var mark = folder.resolve(MARK);
         return Files.exists(mark) && BoundedFile.text(mark, MARK_MAX).equals(mark());
     }
 
-    /** The machine is set up: the same invitation joins it no more. */
+    /**
+     * Marks the host's setup as complete, so that the join can no longer be resumed with the same invitation.
+     */
     public void settle() throws IOException {
         AtomicFile.delete(folder.resolve(MARK));
     }
@@ -71,7 +77,9 @@ public record InvitationJoin(Invitation invitation, Path folder, InstantSource c
         return Sha256.of(invitation.secret()).hex();
     }
 
-    /** Keys are made for what a file of the folder says: another invitation gets others. */
+    /**
+     * Prepares the enrollment directory. Existing keys are reused only if the marker file has the given content, so a different invitation gets new keys.
+     */
     NodeFolder begin(String file, String mark) throws IOException {
         var files = SecretFolder.begin(folder);
         if (!files.text(file, "").equals(mark)) {
@@ -81,12 +89,14 @@ public record InvitationJoin(Invitation invitation, Path folder, InstantSource c
         return NodeFolder.begin(folder, new SecureRandom());
     }
 
-    /** So that who invited need not wait on; if it is lost, the invitation ends by itself. */
+    /**
+     * Confirms the join, so that the inviting command can stop waiting. If the confirmation is lost, the invitation expires by itself.
+     */
     private static void thank(JoinClient client, JoinRequest request) {
         try {
             client.ask(JoinClient.JOINED, request);
         } catch (IOException lost) {
-            // The node is whole, which is all that was asked for.
+            // The node is fully enrolled, so the join has succeeded.
         }
     }
 }

@@ -18,31 +18,34 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * What a node starts from, as the authority gives it to one that was invited.
- *
- * @param certificate of the node's IKE key
- * @param authority that of the fabric's CA
+ * The authority's response to a join request: the certificates and signed records that a new node needs to start.
+ * @param certificate the certificate for the node's IKE key
+ * @param authority the certificate of the fabric's CA
  */
 public record JoinAnswer(
         X509Certificate certificate, X509Certificate authority, List<SignedRecord> records) {
-    /** Hundreds of cloud nodes and connectors. */
+    /**
+     * The maximum size of a response in bytes, which is enough for hundreds of cloud nodes and connectors.
+     */
     public static final int SIZE_MAX = 4 * 1024 * 1024;
 
     public JoinAnswer {
         records = List.copyOf(records);
     }
 
-    /** Reads {@link #text}, and believes none of it yet. */
+    /**
+     * Parses the format of {@link #text}. The content is not verified.
+     */
     public static JoinAnswer parse(String text) throws IOException {
         try {
             var fields = Fields.parse(text);
             return new JoinAnswer(
                     Certificates.of(fields.bytes("certificate")),
                     Certificates.of(fields.bytes("authority")),
-                    RecordBundleFile.records("the answer", fields.bytes("records")));
+                    RecordBundleFile.records("the join response", fields.bytes("records")));
         } catch (IllegalArgumentException wrong) {
             throw new IOException(
-                    "the answer cannot be read (%s): is there another version of Selvedge?"
+                    ("cannot parse the join response (%s): check that the cloud node" + " runs the same Selvedge version")
                             .formatted(wrong.getMessage()),
                     wrong);
         }
@@ -56,33 +59,38 @@ public record JoinAnswer(
                 .text();
     }
 
-    /** By a clock that is days behind, all that the node tells was before it was one. */
+    /**
+     * Checks that the certificate is already valid according to this host's clock. With a clock that is days slow, all of the node's reports would be dated before it joined.
+     */
     void requireStarted(Instant now) throws IOException {
         var start = certificate.getNotBefore().toInstant();
         if (now.isBefore(start)) {
             throw new IOException(
-                    "this machine's clock says %s, and its certificate counts from %s: set the clock, and do the same again"
+                    ("this host's clock shows %s, but the new certificate is only" + " valid from %s: set the clock and run the command again")
                             .formatted(now, start));
         }
     }
 
-    /** The grant in it, once all of it holds under the invitation's root, for these keys. */
+    /**
+     * Verifies the response against the invitation's CA and root key and against the node's own keys, and returns the node's grant.
+     * @throws IOException if a check fails
+     */
     NodeGrant proven(Invitation invitation, RecordKey recordKey, IkeKey ikeKey) throws IOException {
-        require(Sha256.of(Certificates.der(authority)).equals(invitation.ca()), "another CA");
-        require(isCertified(ikeKey), "a certificate of another key");
-        require(records.stream().allMatch(new RecordVerifier()), "a record that nobody signed");
+        require(Sha256.of(Certificates.der(authority)).equals(invitation.ca()), "a CA other than the one in the invitation");
+        require(isCertified(ikeKey), "a certificate that was not issued for this node's key");
+        require(records.stream().allMatch(new RecordVerifier()), "a record with an invalid signature");
         var said = records.stream().flatMap(record -> record.statement().stream()).toList();
         var believed = View.of(said, invitation.root());
         var self = believed.writerOf(recordKey);
         var grant = self == null ? null : believed.grant(self);
         if (self == null || grant == null) {
-            throw doubtful("no grant that its root stands behind");
+            throw doubtful("no grant that is trusted under the invitation's root key");
         }
         require(
                 self.cluster().equals(invitation.fabric())
                         && grant.payload().name().equals(invitation.node())
                         && grant.payload().ikeKey().equals(ikeKey),
-                "a grant of another node");
+                "a grant for a different node");
         return grant.payload();
     }
 
@@ -99,7 +107,7 @@ public record JoinAnswer(
 
     private static IOException doubtful(String what) {
         return new IOException(
-                "the answer has %s, so nothing of it was taken: see on the cloud node that invites whether its authority's folder is this fabric's"
+                ("rejected the join response because it contains %s: on the inviting" + " cloud node, check that the authority's directory belongs to this" + " fabric")
                         .formatted(what));
     }
 }

@@ -15,30 +15,39 @@ import java.time.Duration;
 import java.util.ArrayList;
 import javax.net.ssl.SSLParameters;
 
-/** Asks who invited this machine, at one of the addresses that the invitation names. */
+/**
+ * An HTTPS client that sends join requests to the inviting cloud node. It tries the addresses in the invitation in order.
+ */
 public final class JoinClient implements AutoCloseable {
-    /** Where a request is sent, and where a node says that it has the answer. */
+    /**
+     * The path for join requests. After storing the response, the node confirms the join at {@link #JOINED}.
+     */
     public static final String JOIN = "/v1/join";
 
     public static final String JOINED = "/v1/joined";
 
-    /** As {@link #JOIN}, where the secret is a token of Kubernetes'. */
+    /**
+     * The path for join requests whose secret is a Kubernetes service account token.
+     */
     public static final String BY_TOKEN = "/v1/join-by-token";
 
     /**
-     * The header that names the CA which a machine expects: so nothing is spent on an answer that
-     * it would refuse.
+     * The HTTP header with the fingerprint of the CA that the host expects. It prevents an invitation from being used up for a response that the host would reject.
      */
     public static final String CA = "Selvedge-Ca";
 
     private static final Duration CONNECT = Duration.ofSeconds(10);
 
-    /** More than the authority takes to grant a node. */
+    /**
+     * The response timeout, which is longer than the authority needs to issue a grant.
+     */
     private static final Duration ANSWER = Duration.ofMinutes(2);
 
     private static final int OK = 200;
 
-    /** Said by the server: it cannot now, and may later. */
+    /**
+     * The HTTP status with which the server reports a temporary failure.
+     */
     private static final int UNAVAILABLE = 503;
 
     private final Invitation invitation;
@@ -55,7 +64,10 @@ public final class JoinClient implements AutoCloseable {
                         .build();
     }
 
-    /** The body of the answer; a {@link JoinRefused} says why there is none. */
+    /**
+     * Sends a request and returns the response body.
+     * @throws JoinRefused if the server rejects the request
+     */
     String ask(String path, JoinRequest request) throws IOException {
         var silent = new ArrayList<String>();
         for (var address : invitation.askAt()) {
@@ -71,7 +83,7 @@ public final class JoinClient implements AutoCloseable {
             return body(answer);
         }
         throw new ConnectException(
-                "nobody who may let %s in answers (%s): see that 'selvedge invite' waits on the cloud node, or that it accepts tokens, and that this machine reaches its port; then do the same again"
+                ("cannot reach a cloud node to enroll %s (%s): check that 'selvedge" + " invite' is still running on the cloud node or that token joins" + " are enabled, and that this host can reach its port; then run the" + " command again")
                         .formatted(invitation.node(), String.join("; ", silent)));
     }
 
@@ -101,17 +113,19 @@ public final class JoinClient implements AutoCloseable {
                     question, BodyHandlers.limiting(BodyHandlers.ofString(), JoinAnswer.SIZE_MAX));
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted: do the same again");
+            throw new InterruptedIOException("the join was interrupted: run the command again to resume");
         }
     }
 
-    /** The innermost cause says it best: who wraps it adds nothing. */
+    /**
+     * Returns the message of the root cause, because the wrapping exceptions add no information.
+     */
     private static String reason(Throwable thrown) {
         var innermost = thrown;
         while (innermost.getCause() != null) {
             innermost = innermost.getCause();
         }
         var message = innermost.getMessage();
-        return message == null ? "no answer" : message;
+        return message == null ? "no response" : message;
     }
 }

@@ -8,15 +8,12 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Where machines ask to become nodes of a fabric, and by what they know that it is that one.
- * Nothing of it is secret.
- *
- * @param askAt addresses with ports, {@code host:port}
- * @param server SHA-256 over the public key that who answers there proves: each node has a
- *     certificate of the fabric's CA, so one of those would prove too little
- * @param root the key that says whom to trust
- * @param authority the key to which a node's keys are proven
- * @param ca SHA-256 over the certificate of the fabric's CA
+ * The addresses at which hosts can join a fabric, and the public keys by which they authenticate that fabric. Contains no secrets.
+ * @param askAt the addresses of the join server, as {@code host:port}
+ * @param server the SHA-256 hash of the join server's public key; the key is pinned because every node has a certificate from the fabric's CA
+ * @param root the fabric's root key, which determines the trusted authorities
+ * @param authority the key of the authority to which a node proves possession of its keys
+ * @param ca the SHA-256 hash of the fabric's CA certificate
  */
 public record JoinEndpoint(
         String fabric,
@@ -29,7 +26,9 @@ public record JoinEndpoint(
         askAt = List.copyOf(askAt);
     }
 
-    /** Reads a {@link #text}, or that of an invitation. */
+    /**
+     * Parses the format of {@link #text}, or extracts the endpoint from an invitation token.
+     */
     public static JoinEndpoint parse(String text) {
         return Invitation.read(text, JoinEndpoint::of);
     }
@@ -44,12 +43,16 @@ public record JoinEndpoint(
                 fields.bytes("ca"));
     }
 
-    /** As it is handed over. */
+    /**
+     * Encodes the endpoint as a token in the same format as an invitation.
+     */
     public String text() {
         return Invitation.written(fields());
     }
 
-    /** For one node, which knows a secret. */
+    /**
+     * Returns an invitation to this endpoint for the given node, expiry time and secret.
+     */
     public Invitation inviting(String node, Instant until, Bytes secret) {
         return new Invitation(node, fabric, askAt, server, until, root, authority, ca, secret);
     }

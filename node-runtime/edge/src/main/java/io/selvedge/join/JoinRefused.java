@@ -4,7 +4,9 @@ package io.selvedge.join;
 
 import java.io.IOException;
 
-/** An invitation does not let this machine in; the message says why, and what to do. */
+/**
+ * Thrown when a request to join a fabric is rejected. The message gives the cause and the next step.
+ */
 public final class JoinRefused extends IOException {
     private static final long serialVersionUID = 1;
 

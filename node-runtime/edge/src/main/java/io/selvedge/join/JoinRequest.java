@@ -7,11 +7,9 @@ import io.selvedge.model.RecordKey;
 import java.util.regex.Pattern;
 
 /**
- * What an invited machine says: the secret of its invitation, and its public keys with what proves
- * them. The same again is the same request.
- *
- * @param certificateRequest as {@link io.selvedge.pki.CertificateRequest} reads it
- * @param possession as {@link io.selvedge.replication.record.ProofOfPossession} has it
+ * The request with which a host joins a fabric. It contains the invitation's secret, the node's public keys and the proof that the node has the private keys. The request is idempotent.
+ * @param certificateRequest a certificate signing request in the format of {@link io.selvedge.pki.CertificateRequest}
+ * @param possession the proof, in the format of {@link io.selvedge.replication.record.ProofOfPossession}
  */
 public record JoinRequest(
         String node,
@@ -19,19 +17,26 @@ public record JoinRequest(
         RecordKey recordKey,
         Bytes certificateRequest,
         Bytes possession) {
-    /** Several times what one has. */
+    /**
+     * The maximum size of a request in bytes, which is several times the usual size.
+     */
     public static final int SIZE_MAX = 8 * 1024;
 
-    /** As manifests have them; files are named by them, too. */
+    /**
+     * The pattern of valid node names, as in manifests. Node names are also used as file names.
+     */
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?");
 
     public JoinRequest {
         if (!NAME.matcher(node).matches()) {
-            throw new IllegalArgumentException("no node has such a name");
+            throw new IllegalArgumentException("invalid node name");
         }
     }
 
-    /** Reads {@link #text}; an {@link IllegalArgumentException} says what is wrong in it. */
+    /**
+     * Parses the format of {@link #text}.
+     * @throws IllegalArgumentException if the text is malformed
+     */
     public static JoinRequest parse(String text) {
         var fields = Fields.parse(text);
         return new JoinRequest(

@@ -24,19 +24,22 @@ import java.security.cert.X509Certificate;
 import java.util.Collection;
 
 /**
- * The folder that a node starts from, in the making. Its keys are on disk before anybody is told of
- * them, so whatever ends the making, it goes on with the same ones.
+ * A node's enrollment directory while it is being created. The keys are written to disk before their public halves are sent anywhere, so an interrupted enrollment resumes with the same keys.
  */
 public record NodeFolder(SecretFolder files, RecordKeys record, IkeKeys ike) {
     private static final String RECORD_KEY = "record.key";
     private static final String IKE_KEY = "ike.key";
 
-    /** Whether keys were made for it, and it is not whole yet. */
+    /**
+     * Returns whether an unfinished enrollment for the target directory has already generated keys.
+     */
     public static boolean hasKeys(Path target) throws IOException {
         return !new SecretFolder(target).text(IKE_KEY, "").isEmpty();
     }
 
-    /** Makes its keys, or goes on with those that there are. */
+    /**
+     * Starts an enrollment with new keys, or resumes it with the existing keys.
+     */
     public static NodeFolder begin(Path target, SecureRandom random) throws IOException {
         var files = SecretFolder.begin(target);
         if (!hasKeys(target)) {
@@ -49,12 +52,16 @@ public record NodeFolder(SecretFolder files, RecordKeys record, IkeKeys ike) {
                 IkeKeys.fromPem(files.text(IKE_KEY, "")));
     }
 
-    /** Has the next {@link #begin} make new keys. */
+    /**
+     * Discards the keys, so that the next call of {@link #begin} generates new keys.
+     */
     static void forgetKeys(SecretFolder files) throws IOException {
         files.remove(IKE_KEY);
     }
 
-    /** Gives a node that has its folder another certificate for the key that it has. */
+    /**
+     * Replaces the certificate in an existing enrollment directory. The node's key stays the same.
+     */
     public static void certify(
             Path enrolment, X509Certificate certificate, X509Certificate authority)
             throws IOException {
@@ -66,7 +73,9 @@ public record NodeFolder(SecretFolder files, RecordKeys record, IkeKeys ike) {
                 new SecureRandom());
     }
 
-    /** The proof of both keys for an authority. */
+    /**
+     * Returns a proof for the given authority that this node has both private keys.
+     */
     public Bytes possession(RecordKey authority) {
         return ProofOfPossession.prove(
                 new RecordSigner(record.privateKey(), record.recordKey()),
@@ -76,9 +85,8 @@ public record NodeFolder(SecretFolder files, RecordKeys record, IkeKeys ike) {
     }
 
     /**
-     * Puts in what others gave it, and sees that a node can start from all of it.
-     *
-     * @throws IllegalArgumentException when it would believe none of it
+     * Writes the certificates, the root key and the records to the directory, and checks that a node can start from them.
+     * @throws IllegalArgumentException if the records contain no trusted grant for this node
      */
     public void fill(
             X509Certificate certificate,

@@ -14,14 +14,14 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Believes the one server whose public key an invitation names, whatever address it has, and
- * whatever a clock says that was never set.
+ * A TLS trust manager that trusts only the server whose public key is pinned in an invitation. It ignores the server's address and the certificate's validity period, because the host's clock may never have been set.
  */
 final class PinnedServer extends X509ExtendedTrustManager {
     private final Bytes key;
 
     /**
-     * @param key as {@link Invitation#fingerprint} has it
+     * Creates a trust manager for one server key.
+     * @param key the key's fingerprint, as computed by {@link Invitation#fingerprint}
      */
     private PinnedServer(Bytes key) {
         this.key = key;
@@ -33,7 +33,7 @@ final class PinnedServer extends X509ExtendedTrustManager {
             context.init(null, new TrustManager[] {new PinnedServer(key)}, null);
             return context;
         } catch (GeneralSecurityException missing) {
-            throw new IllegalStateException("this JDK has no TLS 1.3", missing);
+            throw new IllegalStateException("this JDK does not support TLS 1.3", missing);
         }
     }
 
@@ -42,7 +42,7 @@ final class PinnedServer extends X509ExtendedTrustManager {
             throws CertificateException {
         if (chain.length == 0
                 || !Invitation.fingerprint(IkeKeys.ikeKey(chain[0].getPublicKey())).equals(key)) {
-            throw new CertificateException("another server answers than the one that invited");
+            throw new CertificateException("the server's public key does not match the key in the invitation");
         }
     }
 
@@ -61,7 +61,7 @@ final class PinnedServer extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType)
             throws CertificateException {
-        throw new CertificateException("no server");
+        throw new CertificateException("this trust manager does not accept client certificates");
     }
 
     @Override

@@ -18,17 +18,19 @@ import java.util.Base64;
 import java.util.Map;
 
 /**
- * Makes of this machine the Node that a token of Kubernetes' is bound to (KEP-4193), unless it is
- * that already: then nobody is asked, so this may come before each start of an agent. Whatever
- * interrupts it, the same again goes on.
- *
- * @param folder that the node starts from; one of a Node that was deleted since is replaced
+ * Enrolls this host as the Node that a Kubernetes service account token is bound to (KEP-4193).
+ * <p>If the host is already enrolled as that Node, no request is sent, so the join can run before every start of the agent. An interrupted join can be repeated.
+ * @param folder the enrollment directory; it is replaced if it belongs to a Node that has since been deleted
  */
 public record TokenJoining(JoinEndpoint entrance, Path tokenFile, Path folder) {
-    /** For which Node the keys were made. */
+    /**
+     * The name of the file that stores the UID of the Node for which the keys were generated.
+     */
     private static final String UID = "node-uid";
 
-    /** Gives what the node was granted, once its folder is whole. */
+    /**
+     * Joins the fabric if necessary, and returns the node's grant.
+     */
     public NodeGrant join() throws IOException {
         takeOver();
         var token = BoundedFile.text(tokenFile, JoinRequest.SIZE_MAX).strip();
@@ -45,12 +47,14 @@ public record TokenJoining(JoinEndpoint entrance, Path tokenFile, Path folder) {
         return Identity.load(folder).grant();
     }
 
-    /** A folder that came another way is of the Node that has its name now. */
+    /**
+     * Returns whether the enrollment belongs to an earlier Node with the same name. An enrollment that was not created with a token has no UID, and is assigned to the current Node.
+     */
     private boolean isAnothers(String name, String uid) throws IOException {
         var own = Identity.load(folder).grant().name();
         if (!own.equals(name)) {
             throw new JoinRefused(
-                    "this machine is %s, and the token is of %s: remove %s if it is to be that"
+                    ("this host is enrolled as node %s, but the token is bound to" + " node %s: to enroll with this token, remove %s")
                             .formatted(own, name, folder));
         }
         var file = folder.resolve(UID);
@@ -60,7 +64,9 @@ public record TokenJoining(JoinEndpoint entrance, Path tokenFile, Path folder) {
         return !SecretFile.text(file).equals(uid);
     }
 
-    /** The former folder counts until the next is whole. */
+    /**
+     * Replaces the enrollment directory with the newly created one, if there is one. The previous directory stays in use until the new one is complete.
+     */
     private void takeOver() throws IOException {
         var former = beside("former");
         if (Files.exists(beside("next"))) {
@@ -83,7 +89,9 @@ public record TokenJoining(JoinEndpoint entrance, Path tokenFile, Path folder) {
         return folder.resolveSibling("." + folder.getFileName() + "." + which);
     }
 
-    /** What a token says of its Node; whether that is true, Kubernetes tells the authority. */
+    /**
+     * Returns a claim about the Node from the token, without verifying the token. The authority verifies it with the Kubernetes API.
+     */
     private String claim(String token, String name) throws IOException {
         var parts = token.split("\\.", -1);
         if (parts.length == 3
@@ -95,7 +103,7 @@ public record TokenJoining(JoinEndpoint entrance, Path tokenFile, Path folder) {
             return value;
         }
         throw new JoinRefused(
-                "%s holds no token that is bound to a Node: take one that a kubelet projects into a pod"
+                ("%s does not contain a token that is bound to a Node: use a" + " projected service account token of a pod")
                         .formatted(tokenFile));
     }
 }

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * How a machine becomes a node by an invitation: it makes its keys, which never leave it, and gets
- * what it starts from. {@link io.selvedge.join.InvitationJoin} is the way in; what both sides say
- * is here too.
+ * The client side of joining a host to a fabric with an invitation. The host generates its keys, which never leave it, and receives its certificates and initial records. {@link io.selvedge.join.InvitationJoin} is the entry point. The package also defines the request and response formats that both sides use.
  */
 @NullMarked
 package io.selvedge.join;

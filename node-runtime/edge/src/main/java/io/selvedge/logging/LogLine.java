@@ -13,8 +13,7 @@ import java.time.format.DateTimeFormatter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of the log: when, how grave, who, what, and with which values; below it the first frames
- * of what was thrown. Logback's own patterns would load two hundred classes to say the same.
+ * Formats a log event as one line with the time, level, logger, message and key-value pairs, followed by the first stack frames of any exception. Logback's pattern layout would load about 200 classes to produce the same output.
  */
 final class LogLine extends LayoutBase<ILoggingEvent> {
     private static final int FRAMES = 12;

@@ -14,9 +14,8 @@ import ch.qos.logback.core.encoder.LayoutWrappingEncoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
 
 /**
- * Logs to standard error, from the level {@code -Dselvedge.log} on. Found by Logback as a service;
- * a file of settings in XML would cost every node six hundred classes. One that is named by {@code
- * -Dlogback.configurationFile} takes its place.
+ * Configures Logback to log to standard error, at the level set by {@code -Dselvedge.log} (default: WARN).
+ * <p>Logback finds this class through the service loader. An XML configuration would load about 600 more classes on every node. A file given with {@code -Dlogback.configurationFile} replaces this configuration.
  */
 @ConfiguratorRank(ConfiguratorRank.CUSTOM_HIGH_PRIORITY)
 public final class LogToStderr extends ContextAwareBase implements Configurator {
@@ -47,13 +46,16 @@ public final class LogToStderr extends ContextAwareBase implements Configurator 
         var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.toLevel(System.getProperty("selvedge.log"), Level.WARN));
         root.addAppender(stderr);
-        // It warns whenever it makes a driver itself, which is how H2's comes to be made.
+        // Hikari warns whenever it instantiates a JDBC driver itself, which is how the H2 driver is
+        // created.
         context.getLogger("com.zaxxer.hikari.util.DriverDataSource").setLevel(Level.ERROR);
-        // It warns of every H2 that is younger than itself.
+        // Flyway warns about every H2 version that is newer than Flyway itself.
         context.getLogger("org.flywaydb.core.internal.database").setLevel(Level.ERROR);
-        // It calls each end of a watch an error; whoever asks Kubernetes tells of those that are.
+        // Fabric8 logs every closed watch as an error. Selvedge's Kubernetes code logs the real
+        // failures itself.
         context.getLogger("io.fabric8").setLevel(Level.OFF);
-        // Twice a second for each cloud node that is away; our search tells when that changes.
+        // These log twice per second for each unreachable cloud node. Selvedge's own discovery logs
+        // only when reachability changes.
         context.getLogger("akka.management.cluster.bootstrap.internal").setLevel(Level.OFF);
         context.getLogger("akka.discovery.kubernetes").setLevel(Level.OFF);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;

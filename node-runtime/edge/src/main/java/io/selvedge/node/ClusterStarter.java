@@ -52,9 +52,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts the cluster plane once the node has its fabric address, and tells it whom the records
- * name; on a cloud node the authority lives there, so it starts when the journal can be opened.
- * Whatever becomes of it, the fabric plane goes on.
+ * Starts the node's Akka cluster member once the node has its fabric address, and updates the seed nodes from the records.
+ * <p>On a cloud node the authority runs in the Akka cluster, so the start is delayed until the journal can be opened. A failure of the Akka cluster does not affect the node agent.
  */
 final class ClusterStarter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterStarter.class);
@@ -65,7 +64,9 @@ final class ClusterStarter implements AutoCloseable {
     private static final Duration GLANCE = Duration.ofMillis(100);
     private static final int FIRST_PROBES = 10;
 
-    /** What entities persist while the node ends still reaches the journal. */
+    /**
+     * The maximum time to wait for the actor system at shutdown, so that the entities' last events still reach the journal.
+     */
     private static final Duration END_WITHIN = Duration.ofSeconds(5);
 
     private final NodeSettings settings;
@@ -80,14 +81,17 @@ final class ClusterStarter implements AutoCloseable {
     private volatile @Nullable View latest;
     private @Nullable Thread opening;
 
-    /** Who lives in the plane; null until it may start. */
+    /**
+     * The component to run in the Akka cluster, or null until the cluster may start.
+     */
     private @Nullable ClusterComponent tenant;
 
     private volatile @Nullable NodeAuthority authority;
     private boolean closed;
 
     /**
-     * @param busy whether the machine has more to do than it can: then paths come first
+     * Creates a starter that does nothing until the first {@link #update}.
+     * @param busy returns whether the host is overloaded, in which case tunnel setup has priority over joining
      */
     ClusterStarter(
             NodeSettings settings,
@@ -112,8 +116,7 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     /**
-     * More are to come while neighbours hold other records, or a Community lists members of whom
-     * nothing is known.
+     * Returns the current peer paths. They are marked incomplete while more peers are expected, that is, while records are out of sync with gossip neighbors or a Community has members whose grants are unknown.
      */
     private StatusRegistry.Paths paths() {
         var view = believed();
@@ -128,7 +131,9 @@ final class ClusterStarter implements AutoCloseable {
                 paths.peers(), paths.complete() && known && board.fabric().inSync());
     }
 
-    /** Nothing asks before there was a first {@link #update}. */
+    /**
+     * Returns the current view. Must not be called before the first {@link #update}.
+     */
     private View believed() {
         return Objects.requireNonNull(latest);
     }
@@ -143,7 +148,9 @@ final class ClusterStarter implements AutoCloseable {
                 : askNode(node, renewal, PATIENCE);
     }
 
-    /** Has the plane connect anew to those that are back after a cut; waits for nothing. */
+    /**
+     * Terminates stalled Akka connections to peers that have recovered from an outage, so that Akka reconnects immediately. Does not block.
+     */
     void reconnect(Set<Subject> peers) {
         var view = latest;
         if (view == null || plane == null) {
@@ -163,19 +170,23 @@ final class ClusterStarter implements AutoCloseable {
                                 .end(addresses);
                     } catch (IOException failed) {
                         LOG.info(
-                                "connections to {} may rest for two minutes yet: {}",
+                                "failed to reset stalled connections to {}, so" + " reconnecting may take up to two minutes: {}",
                                 addresses,
                                 failed.getMessage());
                     }
                 });
     }
 
-    /** The plane, or null before it has started. */
+    /**
+     * Returns the Akka cluster manager, or null if the cluster has not started yet.
+     */
     @Nullable AkkaClusterManager plane() {
         return plane;
     }
 
-    /** Where nodes' reports go, as soon as the journal is open; null where no authority lives. */
+    /**
+     * Returns the sink for node reports, or null if this is not a cloud node. The sink rejects reports until the journal is open.
+     */
     @Nullable ReportSink reports() {
         return identity.grant().roles().contains(Role.CLOUD) ? this::hand : null;
     }
@@ -188,7 +199,7 @@ final class ClusterStarter implements AutoCloseable {
         }
         return isGossipBehind() && busy.getAsBoolean()
                 ? CompletableFuture.failedFuture(
-                        new IllegalStateException("gossip is behind, and goes first"))
+                        new IllegalStateException("the host is overloaded, and the gossip backlog has" + " priority over reports"))
                 : open.reports().hand(node, message);
     }
 
@@ -197,7 +208,9 @@ final class ClusterStarter implements AutoCloseable {
         return gossip != null && gossip.isLong();
     }
 
-    /** Never waits for a journal. */
+    /**
+     * Applies a new view, and starts the Akka cluster in the background on the first call. Never waits for the journal.
+     */
     synchronized void update(View view, ActorRef<NodeGuardian.Message> guardian) {
         latest = view;
         changes.believe(view);
@@ -205,7 +218,7 @@ final class ClusterStarter implements AutoCloseable {
         if (running != null) {
             updateSeeds(running, view);
         } else if (tenant != null) {
-            start(tenant); // Its key could not be read before.
+            start(tenant); // Retry, because the TLS key could not be read earlier.
         } else if (opening == null) {
             boolean cloud = identity.grant().roles().contains(Role.CLOUD);
             opening =
@@ -225,7 +238,8 @@ final class ClusterStarter implements AutoCloseable {
     }
 
     private void join() {
-        // Not while the first probes are under way, which take less than this plane's start.
+        // Let the first health probes finish, because they take less time than starting the Akka
+        // cluster.
         for (int i = 0; i < FIRST_PROBES && board.health() == Health.UNKNOWN; i++) {
             LockSupport.parkNanos(GLANCE.toNanos());
         }
@@ -238,13 +252,14 @@ final class ClusterStarter implements AutoCloseable {
         }
     }
 
-    /** Tries until the journal is open. */
+    /**
+     * Opens the authority, retrying with backoff until its journal is available.
+     */
     private void open(ActorRef<NodeGuardian.Message> guardian) {
         var provider = NodeAuthority.Provider.find().orElse(null);
         if (provider == null) {
             LOG.error(
-                    "this is a cloud node, and was started as an edge is, without the authority: do"
-                            + " 'selvedge node install' again, then restart it");
+                    "this cloud node was started with an edge node's class path," + " which lacks the authority: run 'selvedge node install' again" + " and restart the node");
             return;
         }
         var backoff = BACKOFF;
@@ -256,7 +271,7 @@ final class ClusterStarter implements AutoCloseable {
             } catch (IOException | RuntimeException refused) {
                 var why = String.valueOf(refused.getMessage());
                 if (!why.equals(said)) {
-                    LOG.error("no authority and no cluster plane on this node yet: {}", why);
+                    LOG.error("cannot start the authority and the Akka cluster on this node yet: {}", why);
                     said = why;
                 }
                 LockSupport.parkNanos(backoff.pause().toNanos());
@@ -317,7 +332,7 @@ final class ClusterStarter implements AutoCloseable {
                 updateSeeds(started, latest);
             }
         } catch (IOException unreadable) {
-            LOG.atError().setCause(unreadable).log("no cluster plane: enrol the node again");
+            LOG.atError().setCause(unreadable).log("failed to start the Akka cluster because the TLS stores cannot be" + " read: enroll the node again");
         }
     }
 
@@ -325,7 +340,7 @@ final class ClusterStarter implements AutoCloseable {
         var running = plane;
         return running == null
                 ? CompletableFuture.failedStage(
-                        new IllegalStateException("this node's cluster plane has not started"))
+                        new IllegalStateException("the local node has not started its Akka cluster member yet"))
                 : running.ask(node, question, patience);
     }
 
@@ -339,20 +354,26 @@ final class ClusterStarter implements AutoCloseable {
         return open == null ? List.of() : open.problems();
     }
 
-    /** What takes the knowledge of several nodes. */
+    /**
+     * Returns the service that answers diagnostic queries involving several nodes.
+     */
     DiagnosticsService inquiry() {
         return inquiry;
     }
 
-    /** Answers a line about what the authority decided. */
+    /**
+     * Passes a request line to the authority's API and returns the JSON response.
+     */
     String ask(String line) {
         var open = authority;
         return open == null
-                ? "{\"error\":\"this node holds no authority, or its journal is not open yet: after a start ask again soon, else see its log\"}"
+                ? "{\"error\":\"this node does not run the authority, or its journal" + " is not open yet: if the node has just started, try again shortly;" + " otherwise check its log\"}"
                 : open.answer(line);
     }
 
-    /** Ends the cluster plane's actor system, which starts anew; false before it has started. */
+    /**
+     * Terminates the Akka cluster's actor system, which then restarts. Returns false if the cluster has not started yet.
+     */
     boolean restart() {
         var running = plane;
         if (running != null) {

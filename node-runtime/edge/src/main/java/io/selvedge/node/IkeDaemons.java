@@ -25,9 +25,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The IKE daemons of a node. A connector has one, and workers where the Fabric says so. Any other
- * node has two, each with a tunnel device of its own, so that the path to a peer is a route: the
- * relay's, and the direct tunnels'.
+ * The IKE daemons of a node.
+ * <p>A connector has a main daemon, plus worker daemons if the Fabric configures them. Every other node has two daemons: one for the tunnels to connectors (the relay) and one for direct tunnels. Each of the two has its own tunnel interface, so the path to a peer is selected by a route.
  */
 record IkeDaemons(
         Charon relay,
@@ -35,7 +34,8 @@ record IkeDaemons(
         SequencedMap<IkeWorker, Charon> workers,
         OwnIkeKey key) {
     /**
-     * @param healed told why a daemon is replaced, or what was put back; on any thread
+     * Creates the daemons that the node's role requires.
+     * @param healed receives the reason whenever a daemon is replaced or its state is repaired; may be called on any thread
      */
     static IkeDaemons of(NodeSettings settings, Identity identity, Consumer<String> healed)
             throws IOException {
@@ -78,7 +78,9 @@ record IkeDaemons(
         }
     }
 
-    /** A new client of the daemon for the tunnels to connectors; each actor has its own. */
+    /**
+     * Returns a new client for the daemon that handles the tunnels between nodes and connectors. Each actor needs its own client.
+     */
     IpsecBackend relayBackend() {
         return workers.isEmpty()
                 ? new CharonIpsec(relay, List.of(key))
@@ -86,7 +88,8 @@ record IkeDaemons(
     }
 
     /**
-     * @param returned run when one answers again, and may hold nothing
+     * Returns one reconcile stage per worker daemon.
+     * @param returned called when a worker responds again, in which case it may have lost its configuration
      */
     List<ReconcileStage<IpsecResource>> workerParts(Runnable returned) {
         return workers.entrySet().stream()
@@ -102,14 +105,18 @@ record IkeDaemons(
                 .toList();
     }
 
-    /** Those of the workers that a former process has left. */
+    /**
+     * Returns the workers' tunnel interfaces if a previous agent process installed any worker, and an empty list otherwise.
+     */
     List<String> workerDevices() {
         return workers.values().stream().anyMatch(Charon::isInstalled)
                 ? IkeWorker.DEVICES
                 : List.of();
     }
 
-    /** Likewise for the tunnels to peers; null on a connector, which has none. */
+    /**
+     * Returns a new client for the daemon that handles direct tunnels to peers. Returns null on a connector, which has no such daemon.
+     */
     @Nullable IpsecBackend directBackend() {
         return direct == null ? null : new CharonIpsec(direct, List.of(key));
     }

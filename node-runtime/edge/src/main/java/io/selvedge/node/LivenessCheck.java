@@ -6,14 +6,22 @@ import java.time.Duration;
 import java.util.SortedMap;
 import java.util.concurrent.CompletionStage;
 
-/** What a watchdog asks of a node. Thread-safe. */
+/**
+ * The liveness information that a watchdog needs from the node agent. Thread-safe.
+ */
 public interface LivenessCheck {
-    /** Ends once the machine was brought to a plan, or as far as it could be. */
+    /**
+     * Returns a stage that completes after the first reconcile pass, whether or not the whole plan could be applied.
+     */
     CompletionStage<Void> begun();
 
-    /** The parts that hang, so that a new process would serve better, and for how long. */
+    /**
+     * Returns the components that have been hung for so long that the process should be restarted, each with the time since its last heartbeat.
+     */
     SortedMap<String, Duration> hung();
 
-    /** Has its status say which parts are silent for longer. */
+    /**
+     * Raises a fault in the node's status for the components that have sent no heartbeat within the given time.
+     */
     void sayHung(Duration patience);
 }

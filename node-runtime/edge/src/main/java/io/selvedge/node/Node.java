@@ -53,17 +53,20 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
- * A running node: the fabric plane, the drivers below it, and the status socket. The cluster plane
- * starts beside it, on cloud nodes with the authority, and may die as it likes. Ending a node ends
- * no tunnel: the IKE daemon and the kernel stay as they are.
+ * A running node: the node agent's actors, the drivers and the status socket.
+ * <p>The Akka cluster member, which includes the authority on cloud nodes, runs in a separate actor system and may fail without affecting the agent. Closing a node does not delete any tunnel: the IKE daemons and the kernel state are left unchanged.
  */
 public final class Node implements LivenessCheck, AutoCloseable {
     static final Pressure PRESSURE = new Pressure();
 
-    /** Silent for longer, a part hangs. */
+    /**
+     * The time without a heartbeat after which a component is considered hung.
+     */
     private static final Duration HUNG_AFTER = Duration.ofMinutes(1);
 
-    /** The same where everything waits for a processor: a new process would wait, too. */
+    /**
+     * The longer hang timeout for an overloaded host, on which a restarted process would wait for the CPU as well.
+     */
     private static final Duration HUNG_AFTER_BUSY = Duration.ofMinutes(5);
 
     private final FolderLock lock;
@@ -98,12 +101,12 @@ public final class Node implements LivenessCheck, AutoCloseable {
     }
 
     /**
-     * Starts a node and returns at once.
-     *
-     * @throws IllegalArgumentException when a setting or the enrolment is wrong, saying what to do
+     * Starts a node and returns without waiting for it to become healthy.
+     * @throws IllegalArgumentException if a setting or the enrollment is invalid; the message describes the fix
      */
     public static Node start(NodeSettings settings) throws IOException {
-        // Akka takes as long to start as all else that is done here, and needs nothing of it.
+        // Start Akka in parallel: it takes as long as everything else here and depends on none of
+        // it.
         var guardian = new CompletableFuture<Behavior<NodeGuardian.Message>>();
         var board = new StatusRegistry();
         var mailboxes =
@@ -152,7 +155,8 @@ public final class Node implements LivenessCheck, AutoCloseable {
         var pods = new PodEcho(host, new ProbeNamespace(host, settings.probeNamespace()));
         var cluster = new ClusterStarter(settings, identity, board, PRESSURE::isHigh, pods::send);
         if (!identity.grant()
-                .isConnector()) { // which would write of thousands what each edge does of it
+                .isConnector()) { // a connector would duplicate the flight records of thousands of
+                                  // edge nodes
             var flights =
                     new FlightRecordWriter(
                             identity.grant().name(),
@@ -216,8 +220,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
     }
 
     /**
-     * Those that a plan puts on the machine; of the conflist's folder, whatever comes and goes
-     * there.
+     * Watches the files that the plan writes, and the whole CNI configuration directory, and triggers a drift check when they change.
      */
     private static FileWatch watchFiles(
             NodeSettings settings, ActorSystem<NodeGuardian.Message> fabric) {
@@ -239,7 +242,9 @@ public final class Node implements LivenessCheck, AutoCloseable {
                 reconcile.backoff());
     }
 
-    /** What is answered to a line on the node's socket. */
+    /**
+     * Returns the response to one request line on the node's socket.
+     */
     static String answer(
             String line, NodeStatus status, MetricsServer http, ClusterStarter cluster) {
         if (MetricsServer.isRequest(line)) {
@@ -254,17 +259,20 @@ public final class Node implements LivenessCheck, AutoCloseable {
             default ->
                     Objects.requireNonNullElse(
                             cluster.inquiry().answer(words),
-                            "{\"error\":\"unknown; ask status, checks, convergence, metrics, service NAME, resolve NAME TYPE, queries NUMBER, explain A B, ping A"
-                                    + " B COUNT, restart-cluster or GET /v1/openapi.json\"}");
+                            "{\"error\":\"unknown request; expected one of: status," + " checks, convergence, metrics, service NAME, resolve" + " NAME TYPE, queries NUMBER, explain A B, ping A B" + " COUNT, restart-cluster, GET /v1/openapi.json\"}");
         };
     }
 
-    /** Waits until the fabric plane has ended. */
+    /**
+     * Blocks until the node agent's actor system has terminated.
+     */
     public void awaitEnd() {
         fabric.getWhenTerminated().toCompletableFuture().join();
     }
 
-    /** Waits so long at most; whether the fabric plane has ended. */
+    /**
+     * Blocks until the node agent's actor system has terminated or the timeout has elapsed, and returns whether it has terminated.
+     */
     public boolean awaitEnd(Duration patience) throws InterruptedException {
         try {
             fabric.getWhenTerminated()
@@ -274,7 +282,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
         } catch (TimeoutException runs) {
             return false;
         } catch (ExecutionException failed) {
-            throw new IllegalStateException("the fabric plane failed", failed.getCause());
+            throw new IllegalStateException("the node agent's actor system failed", failed.getCause());
         }
     }
 
@@ -299,7 +307,7 @@ public final class Node implements LivenessCheck, AutoCloseable {
         if (silent.isEmpty()) {
             board.faults().clear("threads");
         } else {
-            board.faults().say("threads", "no sign of life from " + silent.keySet());
+            board.faults().say("threads", "no recent heartbeat from the components " + silent.keySet());
         }
     }
 

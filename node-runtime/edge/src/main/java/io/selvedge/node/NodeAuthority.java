@@ -26,44 +26,60 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The authority's part on a cloud node, as the rest of that node sees it. What a node runs depends
- * on its class path: edges have no {@link Provider}, and nothing that one stands on.
+ * The interface through which a cloud node runs its part of the authority. The implementation is found on the class path: edge nodes have no {@link Provider} and none of its dependencies.
  */
 public interface NodeAuthority extends AutoCloseable {
-    /** To live in the cluster plane of this node. */
+    /**
+     * Returns the authority's component, which runs in this node's Akka cluster member.
+     */
     ClusterComponent tenant();
 
-    /** Takes what nodes report, while the cluster plane lasts. */
+    /**
+     * Returns the sink for node reports, which works while the Akka cluster member is running.
+     */
     ReportSink reports();
 
-    /** Answers a line that asks about what was decided; may wait for the database. */
+    /**
+     * Answers a request line for the authority's API. May block on the database.
+     */
     String answer(String line);
 
-    /** Why somebody whom it knows by this name is no node now; empty for others. */
+    /**
+     * Returns the reason why a name that the authority knows is not currently a node. Returns empty for any other name.
+     */
     Optional<String> absent(String name);
 
-    /** What does not count of what is wanted, a sentence each; none where that is not read. */
+    /**
+     * Returns one message for each part of the desired state that was not accepted. The list is empty on nodes that do not read the manifests.
+     */
     List<String> problems();
 
-    /** To be called when the cluster plane has ended. */
+    /**
+     * Closes the authority. Must be called after the Akka cluster member has stopped.
+     */
     @Override
     void close();
 
-    /** Takes a renewal to the node of a fabric address, which may be this one. */
+    /**
+     * Delivers a certificate renewal to the node with a given fabric address, which may be the local node.
+     */
     @FunctionalInterface
     interface Courier {
-        /** Gives its answer, or fails within seconds. */
+        /**
+         * Sends the renewal and returns the node's response. The result fails within seconds if the node does not respond.
+         */
         CompletionStage<String> deliver(IpAddress node, String renewal);
     }
 
-    /** Hears what is wanted; must not wait. */
+    /**
+     * A listener for changes of the desired state. Must not block.
+     */
     @FunctionalInterface
     interface Wishes {
         /**
-         * Told before the entities are, and whenever that changes.
-         *
-         * @param coming names what they are being told; null before anything was
-         * @param fulfilled names what they were told last, all of it; null before
+         * Called before a desired state is sent to the entities, and whenever one of the two IDs changes.
+         * @param coming the ID of the desired state that is being sent to the entities, or null if none has been sent yet
+         * @param fulfilled the ID of the last desired state that the entities have received completely, or null if there is none yet
          */
         void heard(@Nullable String coming, @Nullable String fulfilled);
     }
@@ -89,22 +105,21 @@ public interface NodeAuthority extends AutoCloseable {
             RecordLookup held,
             Consumer<List<SignedRecord>> publish) {}
 
-    /** Opens authorities; found by {@link ServiceLoader}. */
+    /**
+     * A factory for the authority, which is found through {@link ServiceLoader}.
+     */
     interface Provider {
         /**
-         * Opens this node's part; waits for the database, at most about ten seconds.
-         *
-         * @throws IOException when this cannot be, saying what to do; it may be possible later
-         * @throws IllegalArgumentException when a setting is wrong, naming it
+         * Opens this node's part of the authority. Blocks on the database for at most about 10 s.
+         * @throws IOException if the authority cannot be opened now; the message describes the fix, and a retry may succeed
+         * @throws IllegalArgumentException if a setting is invalid; the message names the setting
          */
         NodeAuthority open(NodeSettings settings, Host host) throws IOException;
 
         /**
-         * Opens one for a fabric of its own making, so that a build can record which classes that
-         * takes.
-         *
-         * @param folder empty
-         * @param granted run when it has granted a node
+         * Opens an authority for a throwaway fabric, so that the build can record its classes in the class data sharing (CDS) archive.
+         * @param folder an empty directory for the authority's state
+         * @param granted called when the authority has issued a grant
          */
         NodeAuthority rehearse(Path folder, ClusterSettings place, Runnable granted)
                 throws IOException;

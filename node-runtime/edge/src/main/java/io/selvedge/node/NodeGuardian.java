@@ -35,16 +35,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shell around {@link NodeCore}, and the parent of the fabric plane's actors: tells it what
- * they learn, and them what follows from it.
+ * The guardian actor of the node agent. It supervises the agent's other actors, passes their events to {@link NodeCore}, and dispatches the resulting effects to them.
  */
 final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
     sealed interface Message {}
 
     /**
-     * Something happened that may lead to something else.
-     *
-     * @param at when, in nanoseconds of a clock that never jumps
+     * A message that delivers one input event to {@link NodeCore}.
+     * @param at the time of the event, in monotonic nanoseconds
      */
     record Happened(NodeInput what, long at) implements Message {
         Happened(NodeInput what) {
@@ -52,11 +50,15 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         }
     }
 
-    /** Asks for what the fabric plane holds that was written with a key. */
+    /**
+     * A request for all stored records that were signed with the given key.
+     */
     record Give(RecordKey writer, CompletableFuture<List<SignedRecord>> answer)
             implements Message {}
 
-    /** The behaviors of the actors that it joins; what they learn goes to the core. */
+    /**
+     * Provides the behaviors of the guardian's child actors, and the callbacks for effects that no actor handles. The child actors send their events to the given {@code core} consumer.
+     */
     interface Family {
         Behavior<FabricActor.Command> fabric(Consumer<NodeInput> core);
 
@@ -70,25 +72,39 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
 
         Behavior<ReportsActor.Command> reports(Consumer<NodeInput> core);
 
-        /** Null on a node that leaves its way out to the host. */
+        /**
+         * Returns the behavior of the uplink actor, or null if the node leaves the choice of uplink to the host's routes.
+         */
         @Nullable Behavior<UplinksActor.RoundOver> uplinks(Consumer<NodeInput> core);
 
-        /** Told when news come, and when the machine holds what they lead to. */
+        /**
+         * Returns the tracker that measures the time from a change to its application on the host.
+         */
         ChangeTimes changes();
 
-        /** Told when what is believed leads to no plan, and with null when it does again. */
+        /**
+         * Called with the cause when no plan can be computed from the view, and with null when planning succeeds again.
+         */
         void unplanned(@Nullable RuntimeException why);
 
-        /** Told which prefixes of the host's own network lie in which of the fabric's. */
+        /**
+         * Called with the prefixes of the host's own networks that overlap the fabric's, each mapped to the fabric prefix.
+         */
         void overlapping(SortedMap<Cidr, Cidr> prefixes);
 
-        /** Told what is believed and planned, after all that may have changed it. */
+        /**
+         * Called with the current view and plan after every event that may have changed them.
+         */
         void decided(View view, Plan plan);
 
-        /** Told what is to be reported; never blocks. */
+        /**
+         * Queues reports for the authority. Never blocks.
+         */
         void report(List<Report> reports);
 
-        /** Called once the machine holds the node's fabric address, and on every change of view. */
+        /**
+         * Called once the host has the node's fabric address, and then on every change of the view.
+         */
         void cluster(View view, ActorRef<Message> guardian);
     }
 
@@ -114,7 +130,7 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         var blocking = DispatcherSelector.fromConfig("selvedge.blocking");
         var self = context.getSelf();
         Consumer<NodeInput> happened = what -> self.tell(new Happened(what));
-        // First, for it reads the records while the others are made.
+        // Spawned first, so that it reads the records while the other actors are created.
         fabric = context.spawn(part(family.fabric(happened), self), "fabric", blocking);
         machine = context.spawn(part(family.machine(happened), self), "machine", blocking);
         paths = context.spawn(part(family.paths(happened), self), "paths", blocking);
@@ -134,7 +150,9 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
                 Behaviors.withTimers(timers -> new NodeGuardian(context, timers, core, family)));
     }
 
-    /** Is restarted when it fails, and says each time that it starts. */
+    /**
+     * Wraps a child behavior so that it is restarted with backoff when it fails, and notifies the guardian of every start.
+     */
     private static <T> Behavior<T> part(Behavior<T> behavior, ActorRef<Message> guardian) {
         Behavior<T> heard =
                 Behaviors.setup(_ -> {
@@ -143,8 +161,8 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
                 });
         return Behaviors.supervise(heard)
                 .onFailure(
-                        Throwable.class, // Else an AssertionError, as the JDK throws some, stops it
-                        // for good.
+                        Throwable.class, // Otherwise an AssertionError, which some JDK code throws,
+                                         // would stop the actor permanently.
                         SupervisorStrategy.restartWithBackoff(
                                 Duration.ofMillis(500), Duration.ofSeconds(10), 0.2));
     }
@@ -170,8 +188,11 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         return this;
     }
 
-    /** A pass that has ended is noted before the next plan, which no pass has begun with yet. */
-    @SuppressWarnings("ReferenceEquality") // the core keeps its plan until another one differs
+    /**
+     * Updates the change latency tracker. A finished reconcile pass is recorded before a new plan, because no pass has started with the new plan yet.
+     */
+    @SuppressWarnings("ReferenceEquality") // the core returns the same plan instance until the plan
+                                           // changes
     private void time(Happened happened, @Nullable Plan before) {
         switch (happened.what()) {
             case NodeInput.MachineHolds _ -> family.changes().held(happened.at());
@@ -228,7 +249,9 @@ final class NodeGuardian extends AbstractBehavior<NodeGuardian.Message> {
         }
     }
 
-    /** Begun when it is first needed, which is after the filter and the tunnels. */
+    /**
+     * Returns the services actor. It is spawned on first use, which is after the firewall and the tunnels have been configured.
+     */
     private ActorRef<ServicesActor.Command> services() {
         if (services == null) {
             var self = getContext().getSelf();

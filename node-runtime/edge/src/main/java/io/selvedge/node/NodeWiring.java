@@ -58,7 +58,9 @@ import java.util.SortedMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the actors and what they work with: the one place where adapters are chosen. */
+/**
+ * Creates the node agent's actors and their dependencies. This is the only place where the concrete drivers and adapters are chosen.
+ */
 record NodeWiring(
         NodeSettings settings,
         Identity identity,

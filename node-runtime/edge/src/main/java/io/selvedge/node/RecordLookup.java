@@ -7,7 +7,9 @@ import io.selvedge.replication.record.SignedRecord;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** What a node's fabric plane holds that was written with a key. */
+/**
+ * Looks up the records in the node agent's store that were signed with a given key.
+ */
 @FunctionalInterface
 public interface RecordLookup {
     CompletionStage<List<SignedRecord>> of(RecordKey writer);

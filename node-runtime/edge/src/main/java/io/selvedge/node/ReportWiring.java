@@ -31,8 +31,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the parts of a node leave what is to be reported, and what carries it on. Thread-safe;
- * nobody who leaves something waits.
+ * Collects reports from the node agent's components, and creates the actor that delivers them to the authority. Thread-safe. Submitting a report never blocks.
  */
 final class ReportWiring {
     private static final int INTAKE_MAX = 4_096;
@@ -53,7 +52,9 @@ final class ReportWiring {
         intake.offer(new Report.Fault(part, mended, Cause.of(words)));
     }
 
-    /** An operation heals when it undoes what somebody else did. */
+    /**
+     * Reports an operation if it repaired drift, that is, if it reverted a change made by another program.
+     */
     void operation(OperationLedger.Operation operation) {
         if (operation.isDrift()) {
             var cause = operation.cause().substring(OperationLedger.DRIFT.length());
@@ -62,15 +63,16 @@ final class ReportWiring {
         }
     }
 
-    /** Something was replaced that had come to harm. */
+    /**
+     * Reports that a driver replaced something that was damaged.
+     */
     void healed(String driver, String why) {
         intake.offer(new Report.DriftHealed(driver, 1, Cause.of(why)));
     }
 
     /**
-     * The actor that carries on what was left; another one each time it starts.
-     *
-     * @param sink where reports of others go; null where no authority lives
+     * Returns the behavior of the actor that delivers the queued reports. Each restart creates a new actor with a new nonce.
+     * @param sink receives the reports of other nodes; null if this node does not run the authority
      */
     Behavior<ReportsActor.Command> behavior(
             NodeSettings settings,

@@ -17,7 +17,9 @@ import io.selvedge.plan.HostConfig;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Puts the actor of services together from what the machine has. */
+/**
+ * Creates the services actor with the host's drivers: the nftables service table and the source of the running pods.
+ */
 final class ServicesWiring {
     private ServicesWiring() {}
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * A node: its settings, its identity, and the shell that joins the fabric actors, the drivers and
- * the cluster plane. {@link io.selvedge.node.Node} is the way in.
+ * The node agent's top level. It wires together the configuration, the identity, the agent's actors, the drivers and the Akka cluster, and answers diagnostic queries. {@link io.selvedge.node.Node} is the entry point.
  */
 @NullMarked
 package io.selvedge.node;

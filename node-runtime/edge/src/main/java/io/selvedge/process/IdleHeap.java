@@ -3,20 +3,25 @@
 package io.selvedge.process;
 
 /**
- * Gives memory back that the heap holds and no longer needs. The serial collector cleans the old
- * generation, and shrinks it, only when that is full: a node would keep for ever what its start, or
- * an hour of trouble, has taken. Used by one thread.
+ * Returns unused heap memory to the operating system by triggering a full garbage collection after the heap has grown.
+ * <p>The serial collector only collects and shrinks the old generation when it is full. Without this class, a node would permanently retain the memory that it needed at startup or during an outage. Not thread-safe.
  */
 public final class IdleHeap {
-    /** Looks between two of the heap's size. */
+    /**
+     * A small heap's size is checked on every n-th call of {@link #look}.
+     */
     private static final int EVERY = 10;
 
     private static final long GROWTH_MIN = 2 << 20;
 
-    /** Above what edges may take: a cloud node's heap is for work, and its pauses are longer. */
+    /**
+     * The maximum heap size, in bytes, below which a heap is treated as an edge node's. Cloud nodes are collected less often, because they need their heap and their pauses are longer.
+     */
     private static final long SMALL = 192 << 20;
 
-    /** Of a heap that is not small. */
+    /**
+     * The minimum growth, in bytes, that triggers a collection of a large heap.
+     */
     private static final long LARGE_GROWTH_MIN = 32 << 20;
 
     private final Runtime runtime = Runtime.getRuntime();
@@ -25,8 +30,7 @@ public final class IdleHeap {
     private int looks;
 
     /**
-     * Collects when the heap grew by an eighth since the last time, a cloud node's by half; that
-     * takes an edge some 50 ms.
+     * Triggers a full collection if the heap has grown since the last collection: by an eighth on an edge node, or by half on a cloud node. A collection takes about 50 ms on an edge node.
      */
     public void look() {
         long grown = runtime.totalMemory() - left;

@@ -17,16 +17,14 @@ import java.util.jar.Attributes;
 import java.util.jar.JarFile;
 
 /**
- * What a build starts a node with, whoever starts it: the launcher, systemd or a lab.
- *
- * @param dist the folder of {@code edge.jar} and of what lies beside it
+ * Builds the JVM command line that starts the node agent. The launcher script, systemd and labs all use this command line.
+ * @param dist the distribution directory, which contains {@code edge.jar} and the other build outputs
  */
 public record NodeProgram(Path dist) {
     private static final String EDGE = "edge.jar";
 
     /**
-     * That of this process. Its classes can not tell where it is: they may come from an archive,
-     * which names the folder that it was made in.
+     * Returns the distribution that this process runs from. The location is not taken from the classes' code source, because classes from a CDS archive report the directory in which the archive was built.
      */
     public static NodeProgram own() {
         var told = System.getProperty("selvedge.dist");
@@ -35,12 +33,16 @@ public record NodeProgram(Path dist) {
                 told == null ? jar.toAbsolutePath().resolveSibling("") : Path.of(told));
     }
 
-    /** Whether there is one: tests may run from folders of classes. */
+    /**
+     * Returns whether the distribution exists. It may not exist when tests run from class directories.
+     */
     public boolean isThere() {
         return Files.exists(dist.resolve(EDGE));
     }
 
-    /** Starts a node: a cloud node has more on its class path, and more room. */
+    /**
+     * Returns the command line that starts the given node. A cloud node gets a longer class path and a larger heap.
+     */
     public List<String> command(Identity node, Path config) throws IOException {
         boolean cloud = node.grant().roles().contains(Role.CLOUD);
         var command = new ArrayList<String>();
@@ -49,7 +51,7 @@ public record NodeProgram(Path dist) {
         if (cloud) {
             command.add("@" + file("cloud.jvmoptions"));
         } else if (!node.grant().isEdge()) {
-            command.add("-Xmx256m"); // A cloud agent holds the records of all nodes.
+            command.add("-Xmx256m"); // A cloud agent stores the records of all nodes.
         }
         var archive = dist.resolve(cloud ? "cloud.jsa" : "node.jsa");
         if (Files.exists(archive)) {
@@ -74,7 +76,7 @@ public record NodeProgram(Path dist) {
         if (!Files.exists(file)) {
             throw new CommandException(
                     ExitCode.FAILED,
-                    "%s is missing, and this node does not start without it: do the same with a whole build"
+                    ("%s is missing, and the node cannot start without it: run the" + " command again from a complete build")
                             .formatted(file));
         }
         return file;

@@ -18,12 +18,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What systemd is told on a node's machine: a unit that closes it before any network is up, and the
- * node; and that addresses of pods are free after a boot, for none of these lives on. While they
- * are there, the IKE daemon of the strongSwan package, which the package leaves enabled, does not
- * start and take its ports.
- *
- * @param root the machine's root folder, as seen from here
+ * Writes and removes the systemd configuration of a node's host.
+ * <p>The configuration consists of a unit that loads the firewall before any network is up, a unit for the node agent, and a tmpfiles.d rule that frees all pod addresses at boot, because no pod survives a reboot. Drop-in files also prevent the IKE daemon of the strongSwan package, which is enabled by default, from starting and taking the IKE ports.
+ * @param root the host's root directory, as seen from this process
  */
 public record Units(Path root) {
     private static final String FOLDER = "etc/systemd/system";
@@ -33,20 +30,23 @@ public record Units(Path root) {
 
     private static final Pattern SPECIAL = Pattern.compile("[\\s\"'`\\\\$%;&|<>()*?\\[]");
 
-    /** Units that would start another IKE daemon. */
+    /**
+     * The systemd units that would start a conflicting IKE daemon.
+     */
     private static final List<String> OTHERS =
             List.of("strongswan.service", "strongswan-starter.service", "ipsec.service");
 
-    /** By wish, the unit that it has. */
+    /**
+     * Maps each {@code .wants} directory to the unit that is linked into it.
+     */
     private static final Map<String, String> WANTS =
             Map.of("sysinit.target.wants", FILTER, "multi-user.target.wants", NODE);
 
     /**
-     * Writes them, over what is there.
-     *
-     * @param bootFilter the file that nft(8) loads
-     * @param leases where host-local keeps the addresses of pods, none of which outlives a boot
-     * @param command starts the node
+     * Writes and enables the systemd units, overwriting existing files.
+     * @param bootFilter the firewall rules file that nft(8) loads at boot
+     * @param leases the directory in which the host-local IPAM plugin stores pod addresses; it is cleared at boot
+     * @param command the command line that starts the node agent
      */
     public void write(Path bootFilter, Path leases, List<String> command) throws IOException {
         Stream.concat(Stream.of(bootFilter, leases).map(Path::toString), command.stream())
@@ -55,7 +55,7 @@ public record Units(Path root) {
                 .ifPresent(word -> {
                     throw new CommandException(
                             ExitCode.USAGE,
-                            "'%s' has a character that systemd or a shell takes for something else: choose a path of letters, digits and / . _ -"
+                            ("the path '%s' contains a character that is special to" + " systemd or the shell: use only letters, digits and /" + " . _ -")
                                     .formatted(word));
                 });
         for (var unit : units(bootFilter, leases, command).entrySet()) {
@@ -69,7 +69,9 @@ public record Units(Path root) {
         }
     }
 
-    /** The units of other IKE daemons that would have started at the next boot. */
+    /**
+     * Returns the enabled units of other IKE daemons, which will no longer start at boot.
+     */
     public List<String> replaced() {
         return OTHERS.stream()
                 .filter(other ->
@@ -78,7 +80,9 @@ public record Units(Path root) {
                 .toList();
     }
 
-    /** Removes them, and folders that are empty then. */
+    /**
+     * Removes the systemd units, and any directories that become empty.
+     */
     public void remove() throws IOException {
         for (var want : WANTS.entrySet()) {
             var wishes = folder().resolve(want.getKey());
@@ -116,7 +120,7 @@ public record Units(Path root) {
             units.put(
                     other.replace(".service", DROP_INS) + "/selvedge.conf",
                     """
-                    # Its ports are those of Selvedge's own daemon, as long as that is installed.
+                    # Do not start while Selvedge is installed: its IKE daemon needs the same ports.
                     [Unit]
                     ConditionPathExists=!/%s/%s
                     """
@@ -126,7 +130,7 @@ public record Units(Path root) {
         units.put(
                 "../../tmpfiles.d/selvedge.conf",
                 """
-                # Once a boot: the files are named as the addresses that host-local gave to pods.
+                # Free all pod addresses at boot. The host-local plugin names each file after an address.
                 r! %s/[0-9a-f]*
                 """
                         .formatted(leases));
@@ -134,7 +138,9 @@ public record Units(Path root) {
         return units;
     }
 
-    /** As it stands in {@code deploy/units}. */
+    /**
+     * Returns the template of a unit, which the build copies from {@code deploy/units}.
+     */
     private static String shipped(String unit) throws IOException {
         try (var in = Objects.requireNonNull(Units.class.getResourceAsStream(unit))) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8);

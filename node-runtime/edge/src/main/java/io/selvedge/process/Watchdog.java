@@ -13,23 +13,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees to it that a node that no longer works ends, for its unit starts another, and its tunnels
- * stand meanwhile: when a thread died of what nobody caught, or a part is silent for a minute.
- * Tells systemd that all is well while it is (sd_notify(3), {@code WatchdogSec} of the unit).
+ * Terminates the process when the node agent stops working, so that systemd restarts it. Tunnels stay up during the restart.
+ * <p>The watchdog triggers if a thread dies of an uncaught exception, or if a component sends no heartbeat for a minute. While the agent works, the watchdog sends keep-alive notifications to systemd (see sd_notify(3) and the unit's {@code WatchdogSec}).
  */
 public final class Watchdog {
-    /** Time between two looks. */
+    /**
+     * The interval between two liveness checks.
+     */
     public static final Duration LOOK = Duration.ofSeconds(2);
 
     private static final Logger LOG = LoggerFactory.getLogger(Watchdog.class);
 
-    /** With the time between two looks, ten seconds. */
+    /**
+     * The time without a heartbeat after which a component is reported as a fault. With the check interval added, the fault appears within 10 s.
+     */
     private static final Duration SAID_AFTER = Duration.ofSeconds(8);
 
-    /** What hangs is ended after so long: a machine that was frozen thaws all at once. */
+    /**
+     * The grace period before a hung process is terminated. It lets all components catch up after the whole host was suspended.
+     */
     private static final Duration GRACE = Duration.ofSeconds(5);
 
-    /** Looks between two signs of life. */
+    /**
+     * The number of liveness checks between two keep-alive notifications to systemd.
+     */
     private static final int NOTIFY_EVERY = 10;
 
     private final LivenessCheck node;
@@ -49,8 +56,9 @@ public final class Watchdog {
     }
 
     /**
-     * @param systemd told each state
-     * @param end told why the process has to end
+     * Creates a watchdog with a custom clock and actions, for tests.
+     * @param systemd receives each sd_notify state, such as {@code READY=1}
+     * @param end terminates the process; receives the reason
      */
     Watchdog(
             LivenessCheck node,
@@ -66,10 +74,12 @@ public final class Watchdog {
         node.begun().thenRun(() -> systemd.accept("READY=1"));
     }
 
-    /** From now on no thread dies alone. */
+    /**
+     * Makes an uncaught exception in any thread terminate the process.
+     */
     public static void guardThreads() {
         Thread.setDefaultUncaughtExceptionHandler(
-                (thread, end) -> halt("thread '" + thread.getName() + "' died", end));
+                (thread, end) -> halt("thread '" + thread.getName() + "' died of an uncaught exception", end));
     }
 
     public void look() {
@@ -80,7 +90,7 @@ public final class Watchdog {
         }
         lookedAt = now;
         if (now - wellAt > GRACE.toNanos()) {
-            end.accept("parts hang: " + silent);
+            end.accept("components are hung: " + silent);
             return;
         }
         node.sayHung(SAID_AFTER);
@@ -93,7 +103,7 @@ public final class Watchdog {
         try {
             LOG.atError()
                     .setCause(cause)
-                    .log("{}; the process ends, and its unit starts another", why);
+                    .log("{}; exiting so that the node agent is restarted", why);
         } finally {
             Runtime.getRuntime().halt(ExitCode.HUNG.code());
         }
@@ -103,7 +113,7 @@ public final class Watchdog {
         try {
             new ProcessBuilder("systemd-notify", state).inheritIO().start();
         } catch (IOException absent) {
-            LOG.atWarn().setCause(absent).log("systemd was not told {}", state);
+            LOG.atWarn().setCause(absent).log("failed to send {} to systemd", state);
         }
     }
 }

@@ -32,7 +32,9 @@ class InvitationTest {
                     bytes(3, 32),
                     bytes(5, 16));
 
-    /** One that was printed by a cloud node may be read by an edge of another version. */
+    /**
+     * The token format must stay stable, because an edge node may parse a token that a cloud node of another version printed.
+     */
     @Test
     void itsTextStays() {
         assertThat(INVITATION.token()).isEqualTo(GOLDEN);

@@ -22,7 +22,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who answers which line on a node's socket. */
+/**
+ * Tests how request lines on the node agent's socket are routed to their handlers.
+ */
 class NodeAnswersTest {
     @TempDir private Path folder = Path.of("");
 
@@ -34,7 +36,9 @@ class NodeAnswersTest {
                 .contains("\r\n\r\n# HELP selvedge_health ");
     }
 
-    /** It has no version: so the command line asks the authority. */
+    /**
+     * The CLI queries the authority with a GET line that has no HTTP version.
+     */
     @Test
     void aLineThatGetsIsNoRequestOfHttp() throws IOException {
         assertThat(answer("GET /v1/status"))

@@ -42,7 +42,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What leads to what between the actors of the fabric plane. */
+/**
+ * Tests the flow of messages between the actors of the node agent.
+ */
 class NodeGuardianTest {
     private static final Duration MOMENT = Duration.ofMillis(200);
     private static final Duration INTERVAL = Duration.ofSeconds(30);
@@ -88,7 +90,7 @@ class NodeGuardianTest {
         pathsFail.set(true);
         guardian.tell(happened(new NodeInput.MachineHolds(plan)));
         await().untilAsserted(() -> {
-            time.timePasses(Duration.ofSeconds(1)); // its restart waits
+            time.timePasses(Duration.ofSeconds(1)); // let the restart backoff elapse
             paths.expectMessage(MOMENT, new PathsActor.Keep(plan));
         });
         assertThat(pathsFail).isFalse();
@@ -112,7 +114,9 @@ class NodeGuardianTest {
         machine.expectMessage(new NodeEffect.Reconcile(plan, Pass.DRIFT));
     }
 
-    /** A pass that brings nothing new, and one that fails, are no end of news. */
+    /**
+     * Neither a failed reconciliation nor a reconciliation without changes records a latency sample.
+     */
     @Test
     void newsAreTimedUntilTheMachineHoldsThem() {
         var guardian = spawn();
@@ -159,7 +163,9 @@ class NodeGuardianTest {
         return kit.spawn(NodeGuardian.create(core, new Probes()));
     }
 
-    /** Awaits a message among others, for whoever starts late is told some things twice. */
+    /**
+     * Waits for the expected message and ignores other messages, because an actor that starts late receives some messages twice.
+     */
     private static <T> void expect(TestProbe<T> probe, T wanted) {
         probe.fishForMessage(
                 Duration.ofSeconds(5),
@@ -173,7 +179,9 @@ class NodeGuardianTest {
         return new NodeGuardian.Happened(what);
     }
 
-    /** The actors, as probes. */
+    /**
+     * Replaces the guardian's child actors with test probes.
+     */
     private final class Probes implements NodeGuardian.Family {
         @Override
         public Behavior<FabricActor.Command> fabric(Consumer<NodeInput> core) {
@@ -189,7 +197,7 @@ class NodeGuardianTest {
         public Behavior<PathsActor.Command> paths(Consumer<NodeInput> core) {
             return Behaviors.receiveMessage(message -> {
                 if (pathsFail.getAndSet(false)) {
-                    throw new AssertionError("planted, and no Exception");
+                    throw new AssertionError("injected Error, which is not an Exception");
                 }
                 paths.ref().tell(message);
                 return Behaviors.same();

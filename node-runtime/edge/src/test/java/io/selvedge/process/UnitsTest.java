@@ -14,7 +14,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a machine boots with (N9). */
+/**
+ * Tests the systemd units that start the boot-time firewall and the node agent.
+ */
 class UnitsTest {
     @TempDir private Path root;
 
@@ -52,7 +54,9 @@ class UnitsTest {
         assertThat(root).isEmptyDirectory();
     }
 
-    /** Else a node has no address left after some power cuts. */
+    /**
+     * Without this cleanup, leases leak on every power failure until the node has no free pod address.
+     */
     @Test
     void addressesOfPodsThatABootEndedAreFree() throws IOException {
         write();

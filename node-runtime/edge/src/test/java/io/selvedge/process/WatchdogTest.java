@@ -19,7 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-/** Nothing hangs unseen (P8). */
+/**
+ * Tests that the watchdog detects hung or dead threads and exits the process.
+ */
 class WatchdogTest {
     private static final Duration HUNG = Duration.ofMinutes(1);
 
@@ -122,7 +124,9 @@ class WatchdogTest {
         }
     }
 
-    /** A process whose main thread would end well. */
+    /**
+     * A program with a background thread that throws {@link StackOverflowError}, while its main thread would exit normally.
+     */
     static final class Overflowing {
         private Overflowing() {}
 

@@ -12,8 +12,7 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The tree that a VICI packet carries: named values, lists and sections, in order. Values are
- * bytes; most are UTF-8 text, certificates and keys are not. Immutable.
+ * A VICI message: an ordered tree of named values, lists and sections. Values are byte strings, which are UTF-8 text except for certificates and keys. Immutable.
  */
 public final class Message {
     public static final Message EMPTY = new Message(new LinkedHashMap<>());
@@ -24,9 +23,13 @@ public final class Message {
         this.elements = Collections.unmodifiableSequencedMap(elements);
     }
 
-    /** What a name can stand for. */
+    /**
+     * An element of a VICI message: a value, a list or a section.
+     */
     sealed interface Element {
-        /** A value; nobody but the codec sees the array. */
+        /**
+         * A byte string value. The array is exposed only to the codec.
+         */
         final class Value implements Element {
             private final byte[] bytes;
 
@@ -70,7 +73,9 @@ public final class Message {
         return elements;
     }
 
-    /** The value of this name as text; null when there is no such value. */
+    /**
+     * Returns the named value as text, or null if there is no such value.
+     */
     public @Nullable String text(String name) {
         return elements.get(name) instanceof Element.Value value ? value.text() : null;
     }
@@ -80,7 +85,9 @@ public final class Message {
         return text == null ? otherwise : text;
     }
 
-    /** The value of this name as a decimal number; 0 when there is none, or it is not a number. */
+    /**
+     * Returns the named value as a decimal number, or 0 if the value is missing or not a number.
+     */
     public long number(String name) {
         try {
             return Long.parseLong(text(name, "0"));
@@ -93,19 +100,25 @@ public final class Message {
         return elements.get(name) instanceof Element.Value value ? value.bytes().clone() : null;
     }
 
-    /** The items of the list of this name as text; empty when there is no such list. */
+    /**
+     * Returns the items of the named list as text, or an empty list if there is no such list.
+     */
     public List<String> texts(String name) {
         return elements.get(name) instanceof Element.Items(var values)
                 ? values.stream().map(Element.Value::text).toList()
                 : List.of();
     }
 
-    /** The section of this name; the empty message when there is none. */
+    /**
+     * Returns the named section, or the empty message if there is no such section.
+     */
     public Message section(String name) {
         return elements.get(name) instanceof Element.Section(var message) ? message : EMPTY;
     }
 
-    /** All direct sections, in order. */
+    /**
+     * Returns the top-level sections of this message by name, in order.
+     */
     public SequencedMap<String, Message> sections() {
         var sections = new LinkedHashMap<String, Message>();
         elements.forEach((name, element) -> {
@@ -131,13 +144,17 @@ public final class Message {
         return elements.hashCode();
     }
 
-    /** Names only: values may be private keys. */
+    /**
+     * Returns only the element names, because values may contain private keys.
+     */
     @Override
     public String toString() {
         return elements.keySet().toString();
     }
 
-    /** Collects a message; a name used again replaces what it stood for. */
+    /**
+     * Builds a VICI message. Adding an element with an existing name replaces the earlier element.
+     */
     public static final class Builder {
         private final LinkedHashMap<String, Element> elements = new LinkedHashMap<>();
 

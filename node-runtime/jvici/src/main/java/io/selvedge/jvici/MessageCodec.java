@@ -10,7 +10,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 
-/** Messages as bytes and back. Names have at most 255 bytes, values at most 65,535. */
+/**
+ * Encodes and decodes VICI messages. Names are limited to 255 bytes and values to 65,535 bytes.
+ */
 final class MessageCodec {
     private static final int SECTION_START = 1;
     private static final int SECTION_END = 2;
@@ -19,7 +21,9 @@ final class MessageCodec {
     private static final int LIST_ITEM = 5;
     private static final int LIST_END = 6;
 
-    /** Far above what charon sends (5); bounds the stack against a hostile peer. */
+    /**
+     * The maximum nesting depth of sections, which protects the stack from a malicious peer. Charon nests only 5 levels deep.
+     */
     private static final int DEPTH_MAX = 64;
 
     private MessageCodec() {}
@@ -52,18 +56,20 @@ final class MessageCodec {
                 });
     }
 
-    /** Reads all that remains as one message. */
+    /**
+     * Decodes all remaining bytes of a buffer as one VICI message.
+     */
     static Message decode(ByteBuffer in) throws ProtocolException {
         try {
             return section(in, 0);
         } catch (BufferUnderflowException truncated) {
-            throw new ProtocolException("a VICI message that ends in the middle of an element");
+            throw new ProtocolException("malformed VICI message: an element is truncated");
         }
     }
 
     private static Message section(ByteBuffer in, int depth) throws ProtocolException {
         if (depth > DEPTH_MAX) {
-            throw new ProtocolException("a VICI message nested deeper than " + DEPTH_MAX);
+            throw new ProtocolException("malformed VICI message: sections are nested deeper than " + DEPTH_MAX + " levels");
         }
         var message = Message.builder();
         while (in.hasRemaining()) {
@@ -74,15 +80,15 @@ final class MessageCodec {
                 case LIST_START -> items(name(in), in, message);
                 case SECTION_END -> {
                     if (depth == 0) {
-                        throw new ProtocolException("a VICI section ends that never started");
+                        throw new ProtocolException("malformed VICI message: section end without a matching" + " section start");
                     }
                     return message.build();
                 }
-                default -> throw new ProtocolException("VICI element type " + type + " here");
+                default -> throw new ProtocolException("malformed VICI message: unexpected element type " + type);
             }
         }
         if (depth > 0) {
-            throw new ProtocolException("a VICI section that never ends");
+            throw new ProtocolException("malformed VICI message: a section is not terminated");
         }
         return message.build();
     }
@@ -96,7 +102,7 @@ final class MessageCodec {
             type = in.get();
         }
         if (type != LIST_END) {
-            throw new ProtocolException("VICI element type " + type + " in list '" + name + "'");
+            throw new ProtocolException("malformed VICI message: unexpected element type " + type + " in list '" + name + "'");
         }
         message.listBytes(name, items);
     }
@@ -104,7 +110,7 @@ final class MessageCodec {
     static void name(String name, ByteArrayOutputStream out) {
         byte[] bytes = name.getBytes(StandardCharsets.UTF_8);
         if (bytes.length == 0 || bytes.length > 0xff) {
-            throw new IllegalArgumentException("a VICI name has 1 to 255 bytes: '" + name + "'");
+            throw new IllegalArgumentException("a VICI name must be 1 to 255 bytes long: '" + name + "'");
         }
         out.write(bytes.length);
         out.writeBytes(bytes);
@@ -119,7 +125,7 @@ final class MessageCodec {
     private static void value(byte[] bytes, ByteArrayOutputStream out) {
         if (bytes.length > 0xffff) {
             throw new IllegalArgumentException(
-                    "a VICI value has at most 65535 bytes, not " + bytes.length);
+                    "a VICI value must be at most 65535 bytes long, but has " + bytes.length + " bytes");
         }
         out.write(bytes.length >> 8);
         out.write(bytes.length);

@@ -8,9 +8,8 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
 /**
- * One frame of the protocol, without its length.
- *
- * @param name of the command or event; empty for the kinds that carry none
+ * A VICI packet, without the length prefix that frames it on the socket.
+ * @param name the command or event name; empty for packet types that have no name
  */
 record Packet(Kind kind, String name, Message message) {
 
@@ -38,7 +37,7 @@ record Packet(Kind kind, String name, Message message) {
                     return kind;
                 }
             }
-            throw new ProtocolException("VICI packet type " + number + " is unknown");
+            throw new ProtocolException("unknown VICI packet type " + number);
         }
     }
 
@@ -63,7 +62,7 @@ record Packet(Kind kind, String name, Message message) {
             String name = kind.named ? MessageCodec.name(in) : "";
             return new Packet(kind, name, MessageCodec.decode(in));
         } catch (BufferUnderflowException truncated) {
-            throw new ProtocolException("a VICI packet that ends within its head");
+            throw new ProtocolException("malformed VICI packet: the header is truncated");
         }
     }
 }

@@ -16,13 +16,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands to one daemon, over a connection that is opened by the first and kept. Safe for many
- * threads, which take turns: the protocol answers one command at a time. After any failure of the
- * connection the next call opens a new one; a command is sent twice only when the daemon can't have
- * seen the first.
+ * Sends VICI commands to one strongSwan daemon over a persistent connection, which is opened on first use.
+ * <p>Thread-safe. Calls are serialized, because the protocol allows only one command at a time. After a connection failure, the next call reconnects. A command is resent only if the daemon cannot have received it.
  */
 public final class ViciClient implements AutoCloseable {
-    /** More than any daemon has of anything. */
+    /**
+     * The maximum number of events in one streamed response, which is more than any daemon legitimately sends.
+     */
     static final int STREAMED_MAX = 100_000;
 
     private final Path socket;
@@ -32,7 +32,8 @@ public final class ViciClient implements AutoCloseable {
     private @Nullable Wire wire;
 
     /**
-     * @param timeout of each connection, of each answer, and of each packet of a streamed one
+     * Creates a client without connecting to the daemon.
+     * @param timeout the timeout for connecting, for each response, and for each packet of a streamed response
      */
     public ViciClient(Path socket, Duration timeout) {
         this.socket = socket;
@@ -44,9 +45,8 @@ public final class ViciClient implements AutoCloseable {
     }
 
     /**
-     * The answer to this command.
-     *
-     * @throws ViciRefusal when it says {@code success = no}, or the command is unknown
+     * Sends a command and returns the daemon's response.
+     * @throws ViciRefusal if the response has {@code success = no}, or the command is unknown
      */
     public Message call(String command, Message request) throws IOException {
         turn.lock();
@@ -58,7 +58,9 @@ public final class ViciClient implements AutoCloseable {
         }
     }
 
-    /** The events that this command streams before its answer, in order. */
+    /**
+     * Sends a command and returns, in order, the events that the daemon streams before its response.
+     */
     public List<Message> stream(String command, String event, Message request) throws IOException {
         turn.lock();
         try {
@@ -68,7 +70,7 @@ public final class ViciClient implements AutoCloseable {
             while (packet.kind() == Kind.EVENT) {
                 if (streamed.size() == STREAMED_MAX) {
                     drop();
-                    throw new ProtocolException(command + ": a stream that does not end");
+                    throw new ProtocolException(command + ": the IKE daemon streamed too many events");
                 }
                 streamed.add(packet.message());
                 packet = receive(command);
@@ -80,7 +82,9 @@ public final class ViciClient implements AutoCloseable {
         }
     }
 
-    /** Registers for the event once on each connection: the daemon streams to whoever asked. */
+    /**
+     * Sends a streaming command, registering for its event once per connection. The daemon streams events only to registered clients.
+     */
     private void ask(Packet question, String event) throws IOException {
         var kept = wire;
         if (kept != null && registered.contains(event)) {
@@ -98,7 +102,7 @@ public final class ViciClient implements AutoCloseable {
     }
 
     /**
-     * Listens on a connection of its own, until closed, whatever becomes of the daemon meanwhile.
+     * Subscribes to events on a separate connection. The subscription survives daemon restarts and lasts until it is closed.
      */
     public ViciEvents listen(List<String> events, ViciEvents.Listener listener) {
         return ViciEvents.start(socket, events, listener);
@@ -107,7 +111,7 @@ public final class ViciClient implements AutoCloseable {
     private void confirm(String event) throws IOException {
         var packet = receive(event);
         if (packet.kind() == Kind.EVENT_UNKNOWN) {
-            throw new ViciRefusal(event, "the IKE daemon knows no such event");
+            throw new ViciRefusal(event, "the IKE daemon does not support this event");
         }
         if (packet.kind() != Kind.EVENT_CONFIRM) {
             throw unexpected(event, packet);
@@ -119,18 +123,20 @@ public final class ViciClient implements AutoCloseable {
             case RESPONSE -> {
                 if ("no".equals(packet.message().text("success"))) {
                     throw new ViciRefusal(
-                            command, packet.message().text("errmsg", "refused without a reason"));
+                            command, packet.message().text("errmsg", "rejected without an error message"));
                 }
                 yield packet.message();
             }
             case COMMAND_UNKNOWN ->
-                    throw new ViciRefusal(command, "the IKE daemon knows no such command");
+                    throw new ViciRefusal(command, "the IKE daemon does not support this command");
             case COMMAND, EVENT_REGISTER, EVENT_UNREGISTER, EVENT_CONFIRM, EVENT_UNKNOWN, EVENT ->
                     throw unexpected(command, packet);
         };
     }
 
-    /** A stream that was given up by a refusal may leave its event registered. */
+    /**
+     * Returns the next packet that is not an event. Stray events are possible because an event stays registered after a streaming command was rejected.
+     */
     private Packet expectNoEvents(String command) throws IOException {
         var packet = receive(command);
         while (packet.kind() == Kind.EVENT) {
@@ -141,7 +147,7 @@ public final class ViciClient implements AutoCloseable {
 
     private ProtocolException unexpected(String what, Packet packet) {
         drop();
-        return new ProtocolException(what + ": VICI packet " + packet.kind() + " out of turn");
+        return new ProtocolException(what + ": unexpected VICI packet " + packet.kind());
     }
 
     private void send(Packet packet) throws IOException {
@@ -174,7 +180,7 @@ public final class ViciClient implements AutoCloseable {
         } catch (SocketTimeoutException late) {
             drop();
             throw new IOException(
-                    "%s: %s on %s; is the IKE daemon stopped or overloaded?"
+                    "%s: %s on %s; check whether the IKE daemon is suspended or overloaded"
                             .formatted(command, late.getMessage(), socket),
                     late);
         } catch (IOException gone) {
@@ -193,7 +199,9 @@ public final class ViciClient implements AutoCloseable {
         }
     }
 
-    /** Closes the connection; a later call would open another. */
+    /**
+     * Closes the connection to the daemon. A later call opens a new connection.
+     */
     @Override
     public void close() {
         turn.lock();

@@ -11,8 +11,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A subscription to events, read by a virtual thread of its own. When the connection is lost it
- * tries again, with back-off, and registers anew; what happened meanwhile is not told.
+ * A subscription to VICI events, read on a dedicated virtual thread. If the connection is lost, the subscription reconnects with backoff and registers again. Events that occur while it is disconnected are lost.
  */
 public final class ViciEvents implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger(ViciEvents.class.getName());
@@ -26,11 +25,15 @@ public final class ViciEvents implements AutoCloseable {
     private volatile boolean closed;
     private volatile @Nullable Wire wire;
 
-    /** Called by the subscription's thread, one call at a time; should not block for long. */
+    /**
+     * Receives VICI events on the subscription's thread, one call at a time. Implementations should not block for long.
+     */
     public interface Listener {
         void event(String name, Message message);
 
-        /** Registered with the daemon, first or again: events before this moment may be lost. */
+        /**
+         * Called each time the subscription has registered with the daemon, including after a reconnect. Earlier events may have been lost.
+         */
         default void connected() {}
     }
 
@@ -61,9 +64,10 @@ public final class ViciEvents implements AutoCloseable {
                     }
                 }
             } catch (IOException gone) {
-                LOG.log(System.Logger.Level.DEBUG, "VICI events: " + gone.getMessage());
+                LOG.log(System.Logger.Level.DEBUG, "VICI event connection failed: " + gone.getMessage());
             }
-            // The pause between two tries at a daemon that is away; close() wakes nobody, it ends.
+            // Back off before reconnecting. close() does not interrupt the wait; the loop exits
+            // afterwards.
             if (!closed) {
                 LockSupport.parkNanos(backoff.toNanos());
             }
@@ -82,17 +86,19 @@ public final class ViciEvents implements AutoCloseable {
                 packet = fresh.read();
             }
             if (packet.kind() != Kind.EVENT_CONFIRM) {
-                throw new ViciRefusal(event, "the IKE daemon knows no such event");
+                throw new ViciRefusal(event, "the IKE daemon does not support this event");
             }
         }
     }
 
-    /** A listener's bug must not end the subscription. */
+    /**
+     * Invokes a listener and logs any exception, so that a faulty listener does not stop the subscription.
+     */
     private static void call(Runnable call) {
         try {
             call.run();
         } catch (RuntimeException bug) {
-            LOG.log(System.Logger.Level.ERROR, "a VICI listener failed", bug);
+            LOG.log(System.Logger.Level.ERROR, "VICI event listener failed", bug);
         }
     }
 

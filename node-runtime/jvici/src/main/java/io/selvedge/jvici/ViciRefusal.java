@@ -5,7 +5,7 @@ package io.selvedge.jvici;
 import java.io.IOException;
 
 /**
- * The daemon understood the command and refused it, or does not know it; the message is its own.
+ * Signals that the IKE daemon rejected a VICI command or does not support it. The message includes the daemon's error text, if there is any.
  */
 public final class ViciRefusal extends IOException {
     public ViciRefusal(String command, String reason) {

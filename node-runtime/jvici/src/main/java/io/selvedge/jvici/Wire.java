@@ -16,7 +16,9 @@ import java.time.Duration;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 
-/** One connection to the socket: frames out and in. Blocking; for one thread at a time. */
+/**
+ * A connection to the VICI socket that reads and writes length-prefixed packets. The methods block. Not thread-safe.
+ */
 final class Wire implements AutoCloseable {
     private static final int FRAME_MAX = 512 * 1024;
 
@@ -26,7 +28,9 @@ final class Wire implements AutoCloseable {
         this.channel = channel;
     }
 
-    /** Waits no longer than {@code timeout}: a daemon that accepts nobody has a full queue. */
+    /**
+     * Connects to the VICI socket. The timeout is needed because connecting blocks while the accept queue of a hung daemon is full.
+     */
     static Wire connect(Path socket, Duration timeout) throws IOException {
         var channel = SocketChannel.open(StandardProtocolFamily.UNIX);
         var wire = new Wire(channel);
@@ -36,7 +40,7 @@ final class Wire implements AutoCloseable {
         } catch (IOException refused) {
             wire.close();
             throw new IOException(
-                    "no IKE daemon answers on %s: %s".formatted(socket, refused.getMessage()),
+                    "failed to connect to the IKE daemon at %s: %s".formatted(socket, refused.getMessage()),
                     refused);
         }
     }
@@ -49,7 +53,7 @@ final class Wire implements AutoCloseable {
         byte[] bytes = packet.encode();
         if (bytes.length > FRAME_MAX) {
             throw new IllegalArgumentException(
-                    "'%s' has %d bytes, VICI takes %d"
+                    "VICI packet '%s' has %d bytes, but the limit is %d"
                             .formatted(packet.name(), bytes.length, FRAME_MAX));
         }
         var frame = ByteBuffer.allocate(4 + bytes.length).putInt(bytes.length).put(bytes).flip();
@@ -58,16 +62,20 @@ final class Wire implements AutoCloseable {
         }
     }
 
-    /** Waits for the next packet for ever. */
+    /**
+     * Blocks until the next packet arrives, without a timeout.
+     */
     Packet read() throws IOException {
         int length = fill(ByteBuffer.allocate(4)).getInt();
         if (length < 1 || length > FRAME_MAX) {
-            throw new ProtocolException("a VICI frame of " + Integer.toUnsignedString(length));
+            throw new ProtocolException("invalid VICI frame length " + Integer.toUnsignedString(length));
         }
         return Packet.decode(fill(ByteBuffer.allocate(length)).array());
     }
 
-    /** Waits for the next packet; the connection is of no use after a timeout. */
+    /**
+     * Blocks until the next packet arrives or the timeout expires. A timeout closes the connection.
+     */
     Packet read(Duration timeout) throws IOException {
         return within(timeout, this::read);
     }
@@ -83,7 +91,7 @@ final class Wire implements AutoCloseable {
         try {
             return step.take();
         } catch (ClosedChannelException closedByWatchdog) {
-            var late = new SocketTimeoutException("no answer within " + timeout.toMillis() + " ms");
+            var late = new SocketTimeoutException("no response within " + timeout.toMillis() + " ms");
             late.initCause(closedByWatchdog);
             throw late;
         } finally {
@@ -105,7 +113,7 @@ final class Wire implements AutoCloseable {
         try {
             channel.close();
         } catch (IOException nothingLeftToClose) {
-            // A descriptor is freed whatever close(2) says.
+            // The file descriptor is released even if close(2) fails.
         }
     }
 }

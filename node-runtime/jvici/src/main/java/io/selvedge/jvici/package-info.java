@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * A client of strongSwan's VICI protocol over its Unix socket: commands, streamed replies and
- * events. Entry: {@link io.selvedge.jvici.ViciClient}. Knows the protocol and nothing of what is
- * said in it, nor of any other package; no dependency but the JDK.
+ * A client for strongSwan's VICI protocol over a Unix socket, with support for commands, streamed responses and events. The entry point is {@link io.selvedge.jvici.ViciClient}. The package implements only the protocol, does not interpret message content, and depends only on the JDK.
  */
 @NullMarked
 package io.selvedge.jvici;

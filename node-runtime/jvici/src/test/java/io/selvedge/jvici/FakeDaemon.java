@@ -18,7 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 
-/** Speaks the server's side of VICI on a socket, with canned answers. */
+/**
+ * A fake strongSwan daemon that serves the VICI protocol on a Unix socket, with canned responses.
+ */
 final class FakeDaemon implements AutoCloseable {
     final List<Packet> received = new CopyOnWriteArrayList<>();
     private final Map<String, Function<Message, Message>> commands = new ConcurrentHashMap<>();
@@ -43,7 +45,9 @@ final class FakeDaemon implements AutoCloseable {
         return this;
     }
 
-    /** Sends these events before the answer to the command. */
+    /**
+     * Makes the daemon send the given events before its response to the command.
+     */
     FakeDaemon stream(String command, List<Packet> before) {
         streams.put(command, before);
         return answer(command, _ -> Message.EMPTY);
@@ -62,7 +66,7 @@ final class FakeDaemon implements AutoCloseable {
     }
 
     /**
-     * Closes all connections and goes on listening; a socket is closed when its reader has left.
+     * Closes all client connections but keeps listening. Waits for the reader threads, because a socket is only fully closed when its reader has exited.
      */
     void hangUp() {
         clients.keySet().forEach(Wire::close);

@@ -59,18 +59,18 @@ class MessageCodecTest {
 
     @ParameterizedTest
     @CsvSource({
-        "02, a section ends that was never started",
-        "010161, a section that never ends",
-        "0301610005, a value of 5 bytes, none there",
-        "03, no name",
-        "040161, a list that never ends",
+        "02, section end without a section start",
+        "010161, unterminated section",
+        "0301610005, missing 5-byte value",
+        "03, missing name",
+        "040161, unterminated list",
         "04016101016102, a section within a list",
         "04016104016206, a list within a list",
         "05000161, an item outside a list",
-        "06, a list ends that was never started",
-        "07, no such element",
-        "00, no such element",
-        "ff, no such element",
+        "06, list end without a list start",
+        "07, unknown element type",
+        "00, unknown element type",
+        "ff, unknown element type",
     })
     void refusesWhatIsMalformed(String hex, String why) {
         byte[] bytes = HexFormat.of().parseHex(hex);
@@ -90,7 +90,7 @@ class MessageCodecTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'',empty", "08,type 8 is unknown", "ff,type -1 is unknown", "0705,no name"})
+    @CsvSource({"'',empty", "08,type 8 is unknown", "ff,type -1 is unknown", "0705,missing name"})
     void refusesPacketsWithoutAHead(String hex, String why) {
         assertThatThrownBy(() -> Packet.decode(HexFormat.of().parseHex(hex)))
                 .as(why)

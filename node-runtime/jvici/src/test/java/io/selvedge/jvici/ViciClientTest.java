@@ -185,7 +185,7 @@ class ViciClientTest {
                     public void event(String name, Message message) {
                         heard.add(name + " " + message.text("up"));
                         if ("bug".equals(message.text("up"))) {
-                            throw new IllegalStateException("on purpose");
+                            throw new IllegalStateException("injected listener failure");
                         }
                     }
 

@@ -16,22 +16,21 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Runs the plugins of a configuration list, as the CNI specification 0.4.0 tells a runtime to: each
- * gets name, version, its own object and what the one before answered. Results are kept as libcni
- * keeps them.
- *
- * @param conflist read anew for each call
- * @param plugins the folder that has them
- * @param commands run on the node, such as behind {@code ip netns exec NODE}
+ * Runs the plugins of a CNI configuration list, as version 0.4.0 of the CNI specification requires of a container runtime. Each plugin receives the network name, the CNI version, its own configuration and the result of the previous plugin. Results are cached in the format of libcni.
+ * @param conflist the configuration list, which is read again for each call
+ * @param plugins the directory that contains the plugin binaries
+ * @param commands runs commands on the node, for example with the prefix {@code ip netns exec NODE}
  */
 public record CniChain(Path conflist, Path plugins, Path results, Commands commands) {
-    /** Where Debian has the plugins. */
+    /**
+     * The directory in which Debian installs the CNI plugins.
+     */
     public static final Path DEBIAN = Path.of("/usr/lib/cni");
 
     private static final String DEVICE = "eth0";
 
     /**
-     * A pod of the namespace {@code default}, by the id of its sandbox and its network namespace.
+     * A pod in the Kubernetes namespace {@code default}, with the id of its sandbox and the path of its network namespace.
      */
     public record Sandbox(String pod, String id, Path netns) {
         private List<List<String>> arguments() {
@@ -46,7 +45,9 @@ public record CniChain(Path conflist, Path plugins, Path results, Commands comma
         this(conflist, plugins, results, new Commands(commandPrefix));
     }
 
-    /** Puts a pod on the network. */
+    /**
+     * Attaches a pod to the network (CNI ADD) and returns the assigned addresses.
+     */
     public CniResult add(Sandbox sandbox) throws IOException {
         Map<String, Object> result = Map.of();
         var list = JSON.std.mapFrom(Files.readString(conflist));
@@ -69,7 +70,9 @@ public record CniChain(Path conflist, Path plugins, Path results, Commands comma
         return read(result);
     }
 
-    /** Takes it off again; one that is not on the network is taken off already. */
+    /**
+     * Detaches a pod from the network (CNI DEL). Succeeds if the pod is not attached.
+     */
     public void del(Sandbox sandbox) throws IOException {
         var list = JSON.std.mapFrom(Files.readString(conflist));
         for (var plugin : objects(list).reversed()) {

@@ -5,7 +5,9 @@ package io.selvedge.lab.cni;
 import io.selvedge.model.IpAddress;
 import java.util.List;
 
-/** What a pod was given: its addresses, in the order of the ranges. */
+/**
+ * The IP addresses that CNI assigned to a pod, in the order of the configured address ranges.
+ */
 public record CniResult(List<IpAddress> addresses) {
     public CniResult {
         addresses = List.copyOf(addresses);

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What a container runtime does with a CNI configuration list: {@link
- * io.selvedge.lab.cni.CniChain}. Stands in for containerd in the lab and in tests.
+ * Executes CNI configuration lists the way a container runtime does, and replaces containerd in the lab and in tests. The entry point is {@link io.selvedge.lab.cni.CniChain}.
  */
 @NullMarked
 package io.selvedge.lab.cni;

@@ -10,13 +10,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The lab comes up with every direct underlay path cut, so that the relay has to carry all. */
+/**
+ * The demo step that starts the lab with all direct paths between edge nodes blocked, so that their traffic must use the relay.
+ */
 record BringUp(LabSession session, Path manifests) implements DemoStep {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     @Override
     public String name() {
-        return "nodes up, converged on the relay";
+        return "start the nodes with direct paths between edges blocked";
     }
 
     @Override
@@ -32,10 +34,10 @@ record BringUp(LabSession session, Path manifests) implements DemoStep {
         if (!Await.until(
                 PATIENCE, () -> lab.notCarrying().isEmpty() && notRelayed(stage).isEmpty())) {
             throw new LabException(
-                    "in %d s: not well %s, not on the relay %s"
+                    ("the fabric did not converge within %d s; unhealthy nodes: %s;" + " pairs not using the relay: %s")
                             .formatted(PATIENCE.toSeconds(), lab.notCarrying(), notRelayed(stage)));
         }
-        return "%.1f s after the nodes were started"
+        return "all nodes were healthy %.1f s after they started"
                 .formatted(session.sinceStart().toMillis() / 1000.0);
     }
 

@@ -5,11 +5,13 @@ package io.selvedge.lab.demo;
 import io.selvedge.lab.Await;
 import java.time.Duration;
 
-/** The tunnels, and packets of each pair by the relay. */
+/**
+ * The demo step that prints the tunnels and verifies that edge nodes reach each other through the relay.
+ */
 record ByRelay() implements DemoStep {
     @Override
     public String name() {
-        return "pods and fabric addresses talk by the relay";
+        return "edges reach each other through the relay";
     }
 
     @Override
@@ -18,7 +20,7 @@ record ByRelay() implements DemoStep {
         var pingers = stage.ping(Flow.of(stage.lab(), stage.pairs().direct()));
         Await.pass(Duration.ofSeconds(1));
         var reports = stage.allPassed(pingers);
-        return "%s by relay: %d pings, none lost"
+        return "pinged pod and fabric addresses of %s through the relay: %d pings, none lost"
                 .formatted(stage.pairs().direct(), DemoStage.total(reports));
     }
 }

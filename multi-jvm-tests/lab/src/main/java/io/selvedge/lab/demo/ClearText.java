@@ -5,11 +5,13 @@ package io.selvedge.lab.demo;
 import io.selvedge.lab.ClearTextCounters;
 import io.selvedge.lab.LabException;
 
-/** What the counters on the underlay saw, from before the first node's start until now. */
+/**
+ * The demo step that verifies that the underlay counters have seen no unencrypted pod traffic since before the first node started.
+ */
 record ClearText() implements DemoStep {
     @Override
     public String name() {
-        return "no clear-text packet, ever";
+        return "no pod traffic was ever sent unencrypted";
     }
 
     @Override
@@ -17,9 +19,9 @@ record ClearText() implements DemoStep {
         var counters = stage.lab().counters().read();
         if (ClearTextCounters.total(counters) != 0) {
             counters.values().removeIf(count -> count == 0);
-            throw new LabException("packets outside ESP: " + counters);
+            throw new LabException("unencrypted packets (outside ESP) were counted: " + counters);
         }
-        return "%d counters on the WAN router, the boxes and the LAN bridges are at 0"
+        return ("all %d clear-text counters on the WAN router, the site gateways and the" + " LAN bridges are 0")
                 .formatted(counters.size());
     }
 }

@@ -9,14 +9,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The cut heals and what is wanted returns: cloud and edges talk again within five seconds. */
+/**
+ * The demo step that reconnects the cloud, restores the manifests, and verifies that cloud and edge pods can communicate again within five seconds.
+ */
 record CloudBack() implements DemoStep {
     private static final Duration LIMIT = Duration.ofSeconds(5);
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Override
     public String name() {
-        return "the cloud is back within 5 s";
+        return "cloud connectivity recovers within 5 s";
     }
 
     @Override
@@ -41,17 +43,17 @@ record CloudBack() implements DemoStep {
         Pinger.stop(pingers);
         if (!back || seconds > LIMIT.toSeconds()) {
             throw new LabException(
-                    "after %.1f s: %s"
+                    "%.1f s after reconnecting the cloud: %s"
                             .formatted(
                                     seconds,
                                     silent.isEmpty()
-                                            ? "all answer, too late"
-                                            : "no answer on " + silent));
+                                            ? "all flows recovered, but later than the limit"
+                                            : "no ping replies on " + silent));
         }
         if (!lab.awaitCarrying(PATIENCE)) {
-            throw new LabException("pods answer, but not all is well: " + lab.notCarrying());
+            throw new LabException("the pods respond, but some nodes are still unhealthy: " + lab.notCarrying());
         }
-        return "all %d flows between cloud and edge pods answer %.1f s after the heal"
+        return "all %d ping flows between cloud and edge pods recovered %.1f s after reconnecting"
                 .formatted(flows.size(), seconds);
     }
 

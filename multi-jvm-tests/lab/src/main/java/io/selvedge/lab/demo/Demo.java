@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The demo as its table of contents. The first step that fails ends it; clear text always counts.
+ * Defines the steps of the demo and runs them in order. After a failed step, diagnostics are saved and the remaining steps still run, unless the lab could not be started. Any clear-text packet fails the demo.
  */
 final class Demo {
     private final Progress progress;

@@ -16,35 +16,37 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code selvedge demo}: the lab, its steps, and a verdict. Needs root. */
+/**
+ * Implements {@code selvedge demo}, which creates a lab, runs the demo steps and prints the overall result. Requires root.
+ */
 @Command(
         name = "demo",
         description =
-                "Weave a fabric on this machine, and check everything it promises. Needs root.",
+                "Start a demo fabric on this host and verify its guarantees. Requires root.",
         footer = {"  selvedge demo", "  selvedge demo --kubernetes --keep"})
 public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "-f",
             paramLabel = "PATH",
-            description = "Manifests and Lab document (default: examples/demo).")
+            description = "Directory that contains the manifests and the Lab document (default:" + " examples/demo).")
     @Nullable Path manifests;
 
-    @Option(names = "--report", paramLabel = "FILE", description = "Write the outcome as JSON.")
+    @Option(names = "--report", paramLabel = "FILE", description = "Write the results to FILE as JSON.")
     @Nullable Path report;
 
-    @Option(names = "--keep", description = "Leave the lab up, for 'selvedge lab --lab demo ...'.")
+    @Option(names = "--keep", description = "Keep the lab running afterwards, for use with 'selvedge lab --lab demo ...'.")
     boolean keep;
 
     @Option(
             names = "--kubernetes",
-            description = "Have an API server say what is wanted, and take it away with the cloud.")
+            description = "Store the manifests in a Kubernetes API server, and stop that server" + " during the cloud outage.")
     boolean kubernetes;
 
     @Option(
             names = "--cut-seconds",
             defaultValue = "60",
             paramLabel = "N",
-            description = "How long the cloud is cut off (default: 60).")
+            description = "Duration of the simulated cloud outage in seconds (default: 60).")
     int cutSeconds = 60;
 
     @Option(
@@ -52,7 +54,7 @@ public final class DemoCommand implements Callable<Integer> {
             defaultValue = "edge1",
             split = ",",
             paramLabel = "NODE",
-            description = "Whose JVM is killed and started, in this order (default: edge1).")
+            description = "Nodes whose JVM is killed and restarted, in this order (default: edge1).")
     List<String> restarts = List.of("edge1");
 
     @Override
@@ -82,7 +84,7 @@ public final class DemoCommand implements Callable<Integer> {
                 progress.print(
                         "%s: %d of %d pings lost, %d clear-text packets"
                                 .formatted(
-                                        outcome.ok() ? "ALL HELD" : "NOT ALL HELD",
+                                        outcome.ok() ? "ALL CHECKS PASSED" : "SOME CHECKS FAILED",
                                         outcome.lost(),
                                         outcome.sent(),
                                         outcome.clearTextPackets()));
@@ -91,7 +93,7 @@ public final class DemoCommand implements Callable<Integer> {
                 if (keep && done) {
                     session.release();
                     progress.print(
-                            "the lab stays up: 'selvedge lab status --lab demo', then 'down'");
+                            "the lab is still running; inspect it with 'selvedge" + " lab status --lab demo' and remove it with 'selvedge" + " lab down --lab demo'");
                 } else {
                     session.down();
                 }
@@ -99,13 +101,16 @@ public final class DemoCommand implements Callable<Integer> {
         }
     }
 
-    /** An earlier demo that nobody is at work on makes room; one that runs does not. */
+    /**
+     * Removes the lab of a previous demo run.
+     * @throws LabException if that demo is still running
+     */
     private static void clear(LabSession session, Progress progress) {
         if (session.isOwned()) {
-            throw new LabException("another demo runs on this machine; wait for it, or end it");
+            throw new LabException("another demo is running on this host; wait for it to finish or stop it");
         }
         if (session.exists()) {
-            progress.print("removing what an earlier demo left");
+            progress.print("removing the lab of a previous demo run");
             session.down();
         }
     }
@@ -119,6 +124,6 @@ public final class DemoCommand implements Callable<Integer> {
                 return folder;
             }
         }
-        throw new LabException("examples/demo is not found from " + from + "; name it with -f");
+        throw new LabException("examples/demo was not found in " + from + " or its parent directories; specify the manifest directory with -f");
     }
 }

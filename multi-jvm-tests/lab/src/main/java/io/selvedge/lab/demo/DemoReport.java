@@ -12,17 +12,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What came of the demo, for {@code --report}.
- *
- * @param clearTextPackets seen outside ESP; -1 when the counters could not be read
- * @param sent pings that had to pass, of which {@code lost} did not
+ * The results of a demo run, which {@code --report} writes as JSON.
+ * @param clearTextPackets the number of packets seen outside ESP; -1 if the counters could not be read
+ * @param sent the number of pings that were expected to succeed
+ * @param lost the number of those pings that received no reply
  */
 record DemoReport(List<Result> steps, long clearTextPackets, long sent, long lost) {
     DemoReport {
         steps = List.copyOf(steps);
     }
 
-    /** One step's outcome. */
+    /**
+     * The result of one demo step.
+     */
     record Result(String name, boolean ok, double seconds, String detail) {}
 
     boolean ok() {
@@ -45,7 +47,7 @@ record DemoReport(List<Result> steps, long clearTextPackets, long sent, long los
         try {
             Files.writeString(file, json());
         } catch (IOException failed) {
-            throw new LabException("cannot write the report to " + file + ": " + failed, failed);
+            throw new LabException("failed to write the report to " + file + ": " + failed, failed);
         }
     }
 

@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What the steps play on: the lab, its pairs, and the account of all pings that had to pass. */
+/**
+ * The state shared by the demo steps: the lab, its node pairs, and the totals of all pings that were expected to succeed.
+ */
 final class DemoStage {
     private final Progress progress;
     private final List<Pinger> pinging = new ArrayList<>();
@@ -38,7 +40,7 @@ final class DemoStage {
 
     Lab lab() {
         if (lab == null) {
-            throw new LabException("the lab is not up");
+            throw new LabException("the lab is not running");
         }
         return lab;
     }
@@ -47,7 +49,9 @@ final class DemoStage {
         service = shown;
     }
 
-    /** Null before one was shown. */
+    /**
+     * Returns the demo's ClusterIP Service, or null if no step has created it.
+     */
     NearestFirst.@Nullable Shown service() {
         return service;
     }
@@ -62,13 +66,18 @@ final class DemoStage {
         return pingers;
     }
 
-    /** Ends what a step that failed left pinging. */
+    /**
+     * Kills any ping processes that a failed step left running.
+     */
     void endPings() {
         pinging.forEach(Pinger::close);
         pinging.clear();
     }
 
-    /** Stops them; each ping had to pass. Throws, with the worst flows, unless each did. */
+    /**
+     * Stops the pingers, adds their results to the totals and returns their reports.
+     * @throws LabException if a flow lost a ping or sent none; the message lists those flows
+     */
     List<PingReport> allPassed(List<Pinger> pingers) {
         var reports = Pinger.stop(pingers);
         reports.forEach(report -> count(report.sent(), report.lost()));

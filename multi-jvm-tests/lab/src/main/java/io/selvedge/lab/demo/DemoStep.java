@@ -2,14 +2,18 @@
 // Copyright the Selvedge authors
 package io.selvedge.lab.demo;
 
-/** One promise, shown and checked. */
+/**
+ * A step of the demo, which demonstrates and verifies one guarantee.
+ */
 interface DemoStep {
-    /** A few words; the report's {@code name}. */
+    /**
+     * Returns the short title of the step, which is printed and used as {@code name} in the JSON report.
+     */
     String name();
 
     /**
-     * Does it and says what was seen, with figures. A {@link io.selvedge.lab.LabException} says
-     * what did not hold.
+     * Runs the step and returns a one-line summary with its measurements.
+     * @throws io.selvedge.lab.LabException if the check fails
      */
     String run(DemoStage stage);
 }

@@ -13,8 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What to look at after a failure, kept when the lab goes: statuses, rules and routes at the time
- * of each failure, and the whole logs at the end.
+ * Saves diagnostics for failed demo steps in a directory that outlives the lab. It saves the node statuses, nftables rules and routes at the time of each failure, and the complete logs at the end.
  */
 final class FailureEvidence {
     private static final int LINES = 4;
@@ -33,7 +32,7 @@ final class FailureEvidence {
                             .filter(line -> line.contains(" WARN ") || line.contains(" ERROR "))
                             .toList();
             if (!complaints.isEmpty()) {
-                progress.show("  last complaints of %s:%n".formatted(node.name()));
+                progress.show("  last warnings and errors of %s:%n".formatted(node.name()));
             }
             complaints.stream()
                     .skip(Math.max(0, complaints.size() - LINES))
@@ -50,11 +49,13 @@ final class FailureEvidence {
                 Files.writeString(here.resolve(node.name()), machine(lab, node.name()));
             }
         } catch (IOException | LabException failed) {
-            progress.print("not all evidence could be kept: " + failed.getMessage());
+            progress.print("failed to save some diagnostics: " + failed.getMessage());
         }
     }
 
-    /** Call it before the lab is taken down; does nothing unless something failed. */
+    /**
+     * Saves the lab's log files if any step has failed. Call this method before the lab is removed.
+     */
     void close(Lab lab) {
         if (folder == null) {
             return;
@@ -64,9 +65,9 @@ final class FailureEvidence {
                 var name = lab.files().relativize(file).toString().replace('/', '-');
                 Files.copy(file, folder.resolve(name));
             }
-            progress.print("logs, statuses, rules and routes are kept in " + folder);
+            progress.print("saved logs, node statuses, nftables rules and routes in " + folder);
         } catch (IOException failed) {
-            progress.print("the logs could not be kept: " + failed);
+            progress.print("failed to save the logs: " + failed);
         }
     }
 

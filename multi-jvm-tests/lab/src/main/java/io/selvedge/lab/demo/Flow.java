@@ -10,7 +10,9 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Packets from one place to an address. */
+/**
+ * A named stream of pings from a network namespace to an address.
+ */
 record Flow(String name, Netns from, @Nullable String source, String to) {
 
     Pinger start() {
@@ -29,7 +31,9 @@ record Flow(String name, Netns from, @Nullable String source, String to) {
                 lab.fabric().member(to).fabricAddress());
     }
 
-    /** Of each pair, pods in one direction and fabric addresses in the other. */
+    /**
+     * Returns two flows for each node pair: one between their pods, and one in the opposite direction between their fabric addresses.
+     */
     static List<Flow> of(Lab lab, Collection<NodePairs.Pair> pairs) {
         var flows = new ArrayList<Flow>();
         for (var pair : pairs) {

@@ -10,17 +10,24 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** A ClusterIP with a pod on each node but the client's leads to the one on its site. */
+/**
+ * The demo step that verifies that a ClusterIP Service prefers the nearest endpoint. The Service has a pod on every node except the client's, and all connections must go to the pod at the client's site.
+ */
 record NearestFirst() implements DemoStep {
     static final Duration PATIENCE = Duration.ofSeconds(30);
     static final int CALLS = 20;
 
-    /** A call to the service, who is to answer it, and all its pods. */
+    /**
+     * The Service that the demo created, for use by later steps.
+     * @param call connects from the client pod to the Service
+     * @param pod the nearest pod, which is expected to respond
+     * @param pods all pods that back the Service
+     */
     record Shown(ServiceCall call, String pod, List<String> pods) {}
 
     @Override
     public String name() {
-        return "a ClusterIP leads to the nearest pod";
+        return "a ClusterIP Service routes to the nearest pod";
     }
 
     @Override
@@ -37,7 +44,7 @@ record NearestFirst() implements DemoStep {
                         .orElse(null);
         var address = lab.serviceAddress(77);
         if (mates == null || address == null) {
-            return "nothing to show: it takes a service CIDR, and two edges of one site and Community";
+            return "skipped: this step needs a service CIDR and two edges in the same site" + " and Community";
         }
         var pods =
                 topology.nodes().stream()
@@ -56,17 +63,17 @@ record NearestFirst() implements DemoStep {
         var nearest = Flow.firstPod(lab, mates.b());
         if (!Await.until(PATIENCE, () -> call.once().equals(nearest))) {
             throw new LabException(
-                    "%s does not answer for %s: see 'selvedge service till --from %s'"
+                    ("the nearest pod %s does not respond at ClusterIP %s; run" + " 'selvedge service till --from %s' for details")
                             .formatted(nearest, call.address(), mates.a()));
         }
         double seconds = (System.nanoTime() - start) / 1e9;
         var answerers = call.answerers(CALLS);
         if (!answerers.equals(Set.of(nearest))) {
             throw new LabException(
-                    "%s is the nearest, and these answered: %s".formatted(nearest, answerers));
+                    "expected only the nearest pod %s to respond, but got responses from %s".formatted(nearest, answerers));
         }
         stage.serve(new Shown(call, nearest, pods));
-        return "%.1f s after it was applied: of %s, %s answers all %d calls from %s"
+        return ("Service ready after %.1f s with endpoints %s; the nearest pod, %s, served" + " all %d connections from %s")
                 .formatted(seconds, pods, nearest, CALLS, mates.a());
     }
 }

@@ -10,8 +10,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * A global name of the same pods lists first the one on the client's site: while all is well, and
- * when that has come back in the cut.
+ * The demo step that verifies that the global DNS name of a headless Service lists the pod at the client's site first. It runs once with the cloud connected, and again after that pod has restarted during the cloud outage.
  */
 record NearestName(boolean inCut) implements DemoStep {
     private static final String NAME = "tills.default.svc.global";
@@ -19,8 +18,8 @@ record NearestName(boolean inCut) implements DemoStep {
     @Override
     public String name() {
         return inCut
-                ? "its name follows it, with no API either"
-                : "a name lists the nearest pod first";
+                ? "DNS returns the pod's new address during the cloud outage"
+                : "DNS lists the nearest pod first";
     }
 
     @Override
@@ -28,7 +27,7 @@ record NearestName(boolean inCut) implements DemoStep {
         var lab = stage.lab();
         var service = stage.service();
         if (service == null) {
-            return "nothing to show without a service";
+            return "skipped: the demo Service was not created";
         }
         if (!inCut) {
             new ServiceManifest("tills", "None", "", "", service.pods()).apply(lab);
@@ -41,10 +40,10 @@ record NearestName(boolean inCut) implements DemoStep {
                                 .values();
         if (!Await.until(NearestFirst.PATIENCE, () -> isRight(named.get(), address, running))) {
             throw new LabException(
-                    "%s is the nearest of %s, and %s is %s: see 'selvedge resolve %3$s'"
+                    ("expected %s first among the addresses %s, but %s resolves to" + " %s; run 'selvedge resolve %3$s' for details")
                             .formatted(address, running, NAME, named.get()));
         }
-        return "%s is %s; the first is %s".formatted(NAME, named.get(), service.pod());
+        return "%s resolves to %s; the first address belongs to the nearest pod, %s".formatted(NAME, named.get(), service.pod());
     }
 
     private static boolean isRight(List<String> named, String nearest, List<String> running) {

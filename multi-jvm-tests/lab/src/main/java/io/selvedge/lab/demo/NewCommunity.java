@@ -9,13 +9,15 @@ import io.selvedge.lab.LabException;
 import java.time.Duration;
 import java.util.List;
 
-/** The API server is back, and two edges that were strangers are to talk. */
+/**
+ * The demo step that creates a Community after the API server has recovered, and verifies that two previously isolated edge nodes can then communicate.
+ */
 record NewCommunity() implements DemoStep {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @Override
     public String name() {
-        return "a Community made after the heal arrives";
+        return "a Community created after the outage takes effect";
     }
 
     @Override
@@ -24,7 +26,7 @@ record NewCommunity() implements DemoStep {
         var strangers =
                 stage.pairs()
                         .strangers()
-                        .orElseThrow(() -> new LabException("all edges may talk already"));
+                        .orElseThrow(() -> new LabException("this step needs two edges that share no Community, but" + " there are none"));
         var community =
                 """
                 apiVersion: fabedge.io/v1alpha1
@@ -40,19 +42,19 @@ record NewCommunity() implements DemoStep {
         var ping = pod.command(List.of("ping", "-n", "-c", "1", "-W", "0.5", to));
         if (!Await.until(PATIENCE, () -> Exec.run(ping, "").code() == 0)) {
             throw new LabException(
-                    "%s are still strangers after %d s".formatted(strangers, PATIENCE.toSeconds()));
+                    "the pods of %s still cannot communicate after %d s".formatted(strangers, PATIENCE.toSeconds()));
         }
         double talk = (System.nanoTime() - made) / 1e9;
         lab.runKubectl(
                 "wait", "--for=condition=Carries", "community/after-the-heal", "--timeout=60s");
-        return "pods of %s talk %.1f s after 'kubectl apply', and 'kubectl wait' knows after %.1f s"
+        return ("the pods of %s could communicate %.1f s after 'kubectl apply'; 'kubectl" + " wait' returned after %.1f s")
                 .formatted(strangers, talk, (System.nanoTime() - made) / 1e9);
     }
 
     private static String cluster(Lab lab) {
         var name = List.of("get", "fabrics", "-o", "jsonpath={.items[0].metadata.name}");
         if (!Await.until(PATIENCE, () -> Exec.run(lab.kubectl(name), "").code() == 0)) {
-            throw new LabException("the API server is not back: see 'selvedge lab kubectl'");
+            throw new LabException("the API server has not recovered; check it with 'selvedge lab kubectl'");
         }
         return Exec.must(lab.kubectl(name), "");
     }

@@ -9,10 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** The pairs of nodes that matter, by the intent and by where the nodes stand. */
+/**
+ * Selects the pairs of nodes that the demo tests, based on the intent and on the nodes' sites.
+ */
 record NodePairs(LabTopology topology, Fabric fabric) {
 
-    /** Two nodes, in the order of the Lab document. */
+    /**
+     * Two nodes, in the order in which the Lab document lists them.
+     */
     record Pair(String a, String b) {
         Cut cut() {
             return Cut.of(a, b);
@@ -24,7 +28,9 @@ record NodePairs(LabTopology topology, Fabric fabric) {
         }
     }
 
-    /** All pairs whose pods may talk. */
+    /**
+     * Returns all node pairs whose pods are allowed to communicate.
+     */
     List<Pair> allowed() {
         var pairs = new ArrayList<Pair>();
         var names = topology.nodeNames();
@@ -38,12 +44,16 @@ record NodePairs(LabTopology topology, Fabric fabric) {
         return pairs;
     }
 
-    /** Allowed pairs of edges that can meet without the cloud: a LAN, or one end is public. */
+    /**
+     * Returns the allowed pairs of edge nodes that can connect without the cloud, because they share a LAN or at least one of them is not behind NAT.
+     */
     List<Pair> direct() {
         return allowed().stream().filter(this::isBetweenEdges).filter(this::canMeet).toList();
     }
 
-    /** Two edges whose pods may not talk. */
+    /**
+     * Returns a pair of edge nodes whose pods are not allowed to communicate, if there is one.
+     */
     Optional<Pair> strangers() {
         return edges().stream()
                 .flatMap(a -> edges().stream().map(b -> new Pair(a, b)))
@@ -51,7 +61,9 @@ record NodePairs(LabTopology topology, Fabric fabric) {
                 .findFirst();
     }
 
-    /** The path that a direct pair should take: {@code lan} within a site. */
+    /**
+     * Returns the path that a directly connected pair is expected to use: {@code lan} within a site, otherwise {@code direct}.
+     */
     String bestPath(Pair pair) {
         return sameSite(pair) ? "lan" : "direct";
     }
@@ -64,7 +76,9 @@ record NodePairs(LabTopology topology, Fabric fabric) {
         return topology.nodeNames().stream().filter(name -> !fabric.member(name).isEdge()).toList();
     }
 
-    /** The sites where cloud nodes stand. */
+    /**
+     * Returns the names of the sites that contain cloud nodes.
+     */
     List<String> cloudSites() {
         return cloudNodes().stream().map(name -> topology.node(name).site()).distinct().toList();
     }

@@ -6,11 +6,15 @@ import io.selvedge.lab.Lab;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Which path a node says its packets to a peer take. */
+/**
+ * Reads from the node statuses which path (direct, LAN or relay) each tunnel uses.
+ */
 final class Paths {
     private Paths() {}
 
-    /** The path as the pair's first node reports it, with the state unless that is up. */
+    /**
+     * Returns the tunnel path that the first node of the pair reports, or an explanation in parentheses if the node is down or has no such tunnel.
+     */
     static String of(Lab lab, NodePairs.Pair pair) {
         var status = lab.status(pair.a());
         if (status == null) {
@@ -20,7 +24,9 @@ final class Paths {
         return tunnel == null ? "(no tunnel)" : tunnel.path();
     }
 
-    /** Those that do not stand directly, as both ends see them; empty when all do. */
+    /**
+     * Describes each tunnel that should be direct but is not, checking both ends. Returns an empty list if all such tunnels are direct.
+     */
     static List<String> notDirect(DemoStage stage) {
         var wrong = new ArrayList<String>();
         for (var pair : stage.pairs().direct()) {
@@ -31,8 +37,8 @@ final class Paths {
                 if (tunnel == null || !tunnel.isDirect() || !tunnel.path().equals(best)) {
                     wrong.add(
                             tunnel == null
-                                    ? end + " none"
-                                    : "%s %s, %s (wanted %s)"
+                                    ? end + " has no tunnel"
+                                    : "%s has path %s and state %s (expected path %s)"
                                             .formatted(end, tunnel.path(), tunnel.state(), best));
                 }
             }

@@ -13,14 +13,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
 
-/** Every pod to every other: what the Communities allow passes, and nothing else. */
+/**
+ * The demo step that pings every pod from every other pod, and verifies that exactly the traffic allowed by the Communities passes.
+ */
 record PingMatrix() implements DemoStep {
     private static final int PINGS = 3;
     private static final Pattern RECEIVED = Pattern.compile(", (\\d+) received");
 
     @Override
     public String name() {
-        return "the ping matrix: allowed passes, forbidden does not";
+        return "ping matrix: allowed traffic passes, all other traffic is blocked";
     }
 
     @Override
@@ -47,7 +49,7 @@ record PingMatrix() implements DemoStep {
                 }
                 if (answers != (may ? PINGS : 0)) {
                     wrong.add(
-                            "%s to %s, %s: %d of %d pings answered"
+                            "%s to %s (%s): %d of %d pings answered"
                                     .formatted(
                                             from.name(),
                                             to.name(),
@@ -63,7 +65,7 @@ record PingMatrix() implements DemoStep {
         if (!wrong.isEmpty()) {
             throw new LabException(String.join("\n    ", wrong));
         }
-        return "%d allowed pairs of pods pass, %d forbidden do not".formatted(allowed, forbidden);
+        return "%d allowed pod pairs can communicate; %d forbidden pairs are blocked".formatted(allowed, forbidden);
     }
 
     private static String[] head(Lab lab) {
@@ -72,7 +74,9 @@ record PingMatrix() implements DemoStep {
         return names.toArray(String[]::new);
     }
 
-    /** Answers by {@code "from to"}. */
+    /**
+     * Pings all pod pairs in parallel and returns the number of replies, keyed by {@code "from to"}.
+     */
     private static Map<String, Integer> measure(Lab lab) {
         var received = new ConcurrentHashMap<String, Integer>();
         try (var all = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -5,11 +5,13 @@ package io.selvedge.lab.demo;
 import io.selvedge.lab.Await;
 import io.selvedge.lab.LabException;
 
-/** With the cloud gone, the pod behind the ClusterIP comes back with another address. */
+/**
+ * The demo step that restarts the Service's nearest pod with a new address during the cloud outage, and verifies that the ClusterIP reaches the pod again.
+ */
 record PodComesBack() implements DemoStep {
     @Override
     public String name() {
-        return "its pod comes back with a new address, and no API knows";
+        return "the Service follows a pod to its new address during the cloud outage";
     }
 
     @Override
@@ -17,7 +19,7 @@ record PodComesBack() implements DemoStep {
         var lab = stage.lab();
         var service = stage.service();
         if (service == null) {
-            return "nothing to show without a service";
+            return "skipped: the demo Service was not created";
         }
         var pod = service.pod();
         var before = lab.podAddress(pod);
@@ -27,10 +29,10 @@ record PodComesBack() implements DemoStep {
         if (!Await.until(NearestFirst.PATIENCE, () -> call.once().equals(pod))
                 || before.equals(lab.podAddress(pod))) {
             throw new LabException(
-                    "%s was at %s, is at %s, and does not answer for %s"
+                    ("expected pod %s (previous address %s, current address %s) to" + " get a new address and respond at ClusterIP %s")
                             .formatted(pod, before, lab.podAddress(pod), call.address()));
         }
-        return "%s moved from %s to %s, and answers for %s again after %.1f s"
+        return "%s moved from %s to %s and responded at ClusterIP %s again after %.1f s"
                 .formatted(
                         pod,
                         before,

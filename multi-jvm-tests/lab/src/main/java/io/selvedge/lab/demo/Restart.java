@@ -12,13 +12,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A JVM dies and comes back under ping: it finds its tunnels standing and touches nothing. */
+/**
+ * The demo step that kills and restarts a node's JVM while pings are running. It verifies that no ping is lost and that the node adopts its existing tunnels without changing anything.
+ */
 record Restart(String node) implements DemoStep {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Override
     public String name() {
-        return "the JVM of " + node + " is killed and started, nothing moves";
+        return "killing and restarting the JVM of " + node + " does not disrupt traffic";
     }
 
     @Override
@@ -29,7 +31,7 @@ record Restart(String node) implements DemoStep {
         Await.pass(Duration.ofSeconds(1));
         lab.process(node).kill();
         if (lab.status(node) != null) {
-            throw new LabException(node + " still answers after its JVM was killed");
+            throw new LabException(node + " still responds after its JVM was killed");
         }
         Await.pass(Duration.ofSeconds(1));
         long started = System.nanoTime();
@@ -40,17 +42,19 @@ record Restart(String node) implements DemoStep {
         var after = ids(lab);
         var reports = stage.allPassed(pingers);
         if (!back) {
-            throw new LabException("not well again: " + lab.notCarrying());
+            throw new LabException("some nodes are still unhealthy after the restart: " + lab.notCarrying());
         }
         if (!before.equals(after)) {
-            throw new LabException("SA ids changed from %s to %s".formatted(before, after));
+            throw new LabException("the IPsec SA ids changed from %s to %s".formatted(before, after));
         }
         idle(lab.answer(node));
-        return "converged again after %.1f s; %d pings, none lost; SA ids stay; no operations"
+        return ("healthy again after %.1f s; %d pings, none lost; no IPsec SA was" + " renegotiated and no host configuration changed")
                 .formatted(seconds, DemoStage.total(reports));
     }
 
-    /** The SA ids of the node's tunnels, from both ends. */
+    /**
+     * Returns the IPsec SA ids of the node's tunnels, as reported by both ends.
+     */
     private Map<String, String> ids(Lab lab) {
         var ids = new TreeMap<String, String>();
         for (var other : lab.topology().nodes()) {
@@ -69,7 +73,7 @@ record Restart(String node) implements DemoStep {
                 .forEach((driver, operations) -> {
                     if (operations.count() != 0) {
                         moved.add(
-                                "%s %d, last for '%s'"
+                                "%s: %d operations, last cause '%s'"
                                         .formatted(
                                                 driver,
                                                 operations.count(),
@@ -77,7 +81,7 @@ record Restart(String node) implements DemoStep {
                     }
                 });
         if (!moved.isEmpty() || status.operations().isEmpty()) {
-            throw new LabException("its operation counters are not 0: " + moved);
+            throw new LabException("expected all driver operation counters to be 0 after the restart, but got: " + moved);
         }
     }
 }

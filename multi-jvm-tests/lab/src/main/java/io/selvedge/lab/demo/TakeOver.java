@@ -10,13 +10,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The underlay heals, direct paths come up and take over from the relay, under ping. */
+/**
+ * The demo step that unblocks the direct paths between edge nodes while pings are running, and verifies that traffic moves from the relay to direct tunnels without loss.
+ */
 record TakeOver() implements DemoStep {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @Override
     public String name() {
-        return "direct paths take over, nothing lost";
+        return "traffic moves to direct tunnels without packet loss";
     }
 
     @Override
@@ -31,11 +33,11 @@ record TakeOver() implements DemoStep {
         var wrong = Paths.notDirect(stage);
         var reports = stage.allPassed(pingers);
         if (!direct || !wrong.isEmpty()) {
-            throw new LabException("after %.0f s not direct: %s".formatted(seconds, wrong));
+            throw new LabException("some tunnels are still not direct after %.0f s: %s".formatted(seconds, wrong));
         }
         stillRelayed(stage, reports);
         stage.progress().show(stage.lab().snapshot().table());
-        return "%d direct paths %.1f s after the heal; %d pings, none lost, longest gap %d ms"
+        return ("%d direct tunnels in use %.1f s after unblocking; %d pings, none lost," + " longest gap %d ms")
                 .formatted(
                         stage.pairs().direct().size(),
                         seconds,
@@ -43,7 +45,9 @@ record TakeOver() implements DemoStep {
                         DemoStage.longestGap(reports));
     }
 
-    /** A packet that takes a new path arrives with another TTL: proof beside the nodes' word. */
+    /**
+     * Verifies that the reply TTL changed on every flow that should now be direct. This confirms the path change independently of the status that the nodes report.
+     */
     private static void stillRelayed(DemoStage stage, List<PingReport> reports) {
         Set<String> direct = new HashSet<>();
         Flow.of(stage.lab(), stage.pairs().direct()).forEach(flow -> direct.add(flow.name()));
@@ -55,7 +59,7 @@ record TakeOver() implements DemoStep {
                         .toList();
         if (!same.isEmpty()) {
             throw new LabException(
-                    "said to be direct, but their packets' TTL never changed: " + same);
+                    "these flows are reported as direct, but their TTL never" + " changed, so they may still use the relay: " + same);
         }
     }
 }

@@ -14,9 +14,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Watches the tunnels of some pairs from both ends: SA ids must stay as they were at the beginning,
- * and no IPsec operation may be for them. Where a tunnel reports its own operations they count;
- * otherwise the driver's, and the cause of each change must name a peer outside the pairs.
+ * Detects changes to the tunnels between given node pairs, checking both ends. The SA ids and routes must keep their initial values, and no IPsec operation may affect these tunnels.
+ * <p>If a tunnel reports its own operation count, that count is used. Otherwise the IPsec driver's total is used, and the cause of each change must name a peer outside the watched pairs.
  */
 final class TunnelWatch {
     private final Lab lab;
@@ -37,7 +36,9 @@ final class TunnelWatch {
         look();
     }
 
-    /** Compares with what was seen first. */
+    /**
+     * Reads the current state of the tunnels and records any differences from their initial state.
+     */
     void look() {
         peers.forEach((node, others) -> {
             var status = lab.answer(node);
@@ -52,7 +53,9 @@ final class TunnelWatch {
         });
     }
 
-    /** Whether the tunnel reports its own operations. */
+    /**
+     * Checks one tunnel for changes, and returns whether the tunnel reports its own operation count.
+     */
     private boolean lookAt(NodeAnswer status, String node, String other) {
         var tunnel = status.tunnel(other);
         var key = node + "-" + other;
@@ -66,26 +69,28 @@ final class TunnelWatch {
         }
         var first = ownOperations.putIfAbsent(key, tunnel.operations());
         if (first != null && first != tunnel.operations()) {
-            wrong.add("%s: %d operations on it".formatted(key, tunnel.operations() - first));
+            wrong.add("%s: %d IPsec operations on this tunnel".formatted(key, tunnel.operations() - first));
         }
         return true;
     }
 
-    /** A path is a route; that of the tunnel to a cloud that is gone may go with it. */
+    /**
+     * Checks that a node's routes over direct tunnels have not changed. Other routes are ignored, because the route to an unreachable cloud may be withdrawn.
+     */
     private void routes(String node) {
         var table = "" + HostConfig.PATH_TABLE;
         var device = HostConfig.DIRECT_DEVICE;
         var now = lab.netns(node).run("ip", "route", "show", "table", table, "dev", device).out();
         var before = routes.putIfAbsent(node, now);
         if (before != null && !before.equals(now)) {
-            wrong.add("%s has changed routes from %s to %s".formatted(node, before, now));
+            wrong.add("the routes of %s changed from %s to %s".formatted(node, before, now));
         }
     }
 
     private void driver(NodeAnswer status, String node, Set<String> others) {
         var ipsec = status.operations().get("ipsec");
         if (ipsec == null) {
-            wrong.add(node + " does not report operations of ipsec");
+            wrong.add(node + " does not report its IPsec operation count");
             return;
         }
         var before = driverOperations.put(node, ipsec.count());
@@ -99,21 +104,24 @@ final class TunnelWatch {
                         .anyMatch(ipsec.lastCause()::contains);
         if (!forOthers) {
             wrong.add(
-                    "%s: ipsec operations %d to %d, last for '%s'"
+                    "%s: the IPsec operation count changed from %d to %d, last cause '%s'"
                             .formatted(node, before, ipsec.count(), ipsec.lastCause()));
         }
     }
 
-    /** Throws, with all that was seen, unless nothing moved. */
+    /**
+     * Verifies that no watched tunnel has changed.
+     * @throws LabException if there were changes; the message lists them all
+     */
     void check() {
         if (!wrong.isEmpty()) {
-            throw new LabException("tunnels were touched:\n    " + String.join("\n    ", wrong));
+            throw new LabException("tunnels changed unexpectedly:\n    " + String.join("\n    ", wrong));
         }
     }
 
     String summary() {
         return elsewhere.isEmpty()
-                ? "no ipsec operations"
+                ? "no IPsec operations"
                 : "ipsec operations only for others (" + String.join("; ", elsewhere) + ")";
     }
 }

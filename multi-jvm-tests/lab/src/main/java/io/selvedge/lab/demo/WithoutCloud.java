@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * What is wanted vanishes and the cloud is cut off: edges go on, and nobody touches their tunnels.
+ * The demo step that disconnects the cloud and makes the manifests unavailable. It verifies that edge nodes keep communicating and that their tunnels do not change.
  */
 record WithoutCloud(Duration cut) implements DemoStep {
     @Override
     public String name() {
-        return "the cloud and the manifests are gone, edges go on";
+        return "edges keep communicating during a cloud outage";
     }
 
     @Override
@@ -35,10 +35,10 @@ record WithoutCloud(Duration cut) implements DemoStep {
         watch.look();
         var reports = stage.allPassed(pingers);
         if (!cloudAnswers.isEmpty()) {
-            throw new LabException("the cloud was not cut off: it still answers " + cloudAnswers);
+            throw new LabException("the cloud was not disconnected; it is still reachable from " + cloudAnswers);
         }
         watch.check();
-        return "%d s without the cloud: %d pings between edges, none lost; SA ids stay; %s; JVMs %s"
+        return ("%d s without the cloud and the manifests: %d pings between edges, none" + " lost; no IPsec SA was renegotiated; %s; JVM memory: %s")
                 .formatted(
                         cut.toSeconds(), DemoStage.total(reports), watch.summary(), memory(stage));
     }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The demo: a lab, and eight steps that show and check what a fabric promises. {@link
- * io.selvedge.lab.demo.Demo} is the table of contents.
+ * The demo, which creates a lab and runs a series of steps that demonstrate and verify Selvedge's guarantees. {@link io.selvedge.lab.demo.Demo} lists the steps.
  */
 @NullMarked
 package io.selvedge.lab.demo;

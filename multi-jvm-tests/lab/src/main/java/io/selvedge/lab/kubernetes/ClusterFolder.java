@@ -16,7 +16,9 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Base64;
 
-/** The keys, certificates and kubeconfigs of a control plane on loopback. */
+/**
+ * The directory of keys, certificates and kubeconfigs for a test Kubernetes control plane that listens on the loopback interface.
+ */
 public record ClusterFolder(Path folder, int port) {
     private static final IpAddress LOOPBACK = IpAddress.parse("127.0.0.1");
 
@@ -29,13 +31,17 @@ public record ClusterFolder(Path folder, int port) {
 
     static final String AUDIT_POLICY = "audit.yaml";
 
-    /** May do everything, as those have who set a cluster up. */
+    /**
+     * The name of the cluster administrator, who is a member of {@code system:masters}.
+     */
     public static final String ADMIN = "admin";
 
     static final String CONTROLLERS = "system:kube-controller-manager";
     static final String SCHEDULER = "system:kube-scheduler";
 
-    /** What ships runs as service accounts of this namespace. */
+    /**
+     * An audit policy that logs the requests of service accounts in the namespace {@code selvedge}, under which all Selvedge components run.
+     */
     private static final String AUDITED =
             """
             apiVersion: audit.k8s.io/v1
@@ -44,7 +50,9 @@ public record ClusterFolder(Path folder, int port) {
             rules: [{ level: Metadata, userGroups: ["system:serviceaccounts:selvedge"] }]
             """;
 
-    /** Fills a folder, which is made if need be, and is its owner's alone then. */
+    /**
+     * Generates the keys, certificates and kubeconfigs of a control plane. The directory is created if necessary and made accessible only to its owner.
+     */
     public static ClusterFolder create(Path folder, int port) throws IOException {
         SecretFile.reclaim(Files.createDirectories(folder));
         var random = new SecureRandom();
@@ -79,12 +87,16 @@ public record ClusterFolder(Path folder, int port) {
         return path(user.replace(':', '-') + ".kubeconfig");
     }
 
-    /** A kubeconfig of somebody who has a token. */
+    /**
+     * Writes a kubeconfig for a user who authenticates with a bearer token, and returns its path.
+     */
     public Path writeBearer(String user, String token) throws IOException {
         return write(user, "token: " + token);
     }
 
-    /** The kubeconfig of a node's kubelet, which finds the server at another address. */
+    /**
+     * Writes the kubeconfig for a node's kubelet, which reaches the API server at the given address instead of loopback.
+     */
     public void writeKubelet(String node, IpAddress server) throws IOException {
         var user = "system:node:" + node;
         writeUser(

@@ -6,15 +6,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How the programs of a control plane are started, in its folder: with RBAC, bound tokens and
- * nobody anonymous. What it stores outlives them and no more.
+ * Builds the command lines for the components of a test Kubernetes control plane, which must be run in the cluster's directory. RBAC and bound service account tokens are enabled, and anonymous access is disabled. etcd does not fsync, so its data survives a process restart but not a host crash.
  */
 public record ControlPlaneCommands(
         KubernetesPrograms programs, ClusterFolder cluster, int etcdPort) {
-    /** What etcd has, in the cluster's folder. */
+    /**
+     * The data directory of etcd, relative to the cluster's directory.
+     */
     public static final String STORE = "store";
 
-    /** What service accounts of the namespace selvedge asked, each request as a line of JSON. */
+    /**
+     * The audit log file, which contains one JSON line for each request by a service account in the namespace {@code selvedge}.
+     */
     public static final String AUDIT_LOG = "audit.log";
 
     private static final String HOST = "127.0.0.1";
@@ -51,7 +54,7 @@ public record ControlPlaneCommands(
                 "--enable-admission-plugins=NodeRestriction",
                 "--anonymous-auth=false",
                 "--allow-privileged=true",
-                "--feature-gates=RelaxedServiceNameValidation=true", // as from 1.36 on
+                "--feature-gates=RelaxedServiceNameValidation=true", // the default from 1.36 on
                 "--kubelet-preferred-address-types=InternalIP",
                 "--audit-policy-file=" + ClusterFolder.AUDIT_POLICY,
                 "--audit-log-path=" + AUDIT_LOG,
@@ -72,7 +75,7 @@ public record ControlPlaneCommands(
                 "--allocate-node-cidrs=true",
                 "--cluster-cidr=10.244.0.0/16",
                 SERVICES,
-                // Nobody keeps the nodes of tests alive.
+                // Test nodes send no heartbeats, so these controllers would evict their pods.
                 "--controllers=*,-node-lifecycle-controller,-taint-eviction-controller");
     }
 
@@ -84,7 +87,9 @@ public record ControlPlaneCommands(
                 "--leader-elect=false");
     }
 
-    /** As one who may do everything. */
+    /**
+     * Returns the command line that runs kubectl as cluster administrator.
+     */
     public List<String> kubectl(List<String> arguments) {
         var command = command("kubectl", "--kubeconfig=" + cluster.kubeconfig(ClusterFolder.ADMIN));
         command.addAll(arguments);

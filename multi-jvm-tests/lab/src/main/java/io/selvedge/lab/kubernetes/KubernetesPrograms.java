@@ -8,12 +8,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The folder of etcd's and Kubernetes' programs, which a script of a checkout finds or fills. */
+/**
+ * The directory that contains the etcd and Kubernetes binaries. A script in the source checkout locates or builds them.
+ */
 public record KubernetesPrograms(Path folder) {
     private static final Path SCRIPT = Path.of("multi-jvm-tests/kubernetes/binaries");
     private static final int UNAVAILABLE = 3;
 
-    /** There are none on this machine, and none can be made. */
+    /**
+     * Thrown when the Kubernetes binaries are not installed on this host and cannot be built.
+     */
     public static final class Unavailable extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -22,7 +26,10 @@ public record KubernetesPrograms(Path folder) {
         }
     }
 
-    /** Waits for the build, if there has to be one; it says on standard error how far it is. */
+    /**
+     * Locates the Kubernetes binaries and builds them if necessary. Blocks until the build is done; the build reports its progress on standard error.
+     * @param more the names of additional programs that are needed, such as {@code kubelet}
+     */
     public static KubernetesPrograms find(Path checkout, String... more)
             throws IOException, Unavailable {
         var command = new ArrayList<>(List.of(more));
@@ -36,12 +43,12 @@ public record KubernetesPrograms(Path folder) {
                 case 0 -> new KubernetesPrograms(Path.of(folder.strip()));
                 case UNAVAILABLE ->
                         throw new Unavailable(
-                                "needs Kubernetes' programs: " + SCRIPT + " says why");
-                default -> throw new IOException(SCRIPT + " failed: run it by hand to see why");
+                                "the Kubernetes binaries could not be found or built; run " + SCRIPT + " for details");
+                default -> throw new IOException(SCRIPT + " failed; run it manually for details");
             };
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while Kubernetes was built", stopped);
+            throw new IOException("interrupted while building the Kubernetes binaries", stopped);
         }
     }
 

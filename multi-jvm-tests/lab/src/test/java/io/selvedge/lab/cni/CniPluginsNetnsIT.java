@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The real plugins take what we write. */
+/**
+ * Tests that the real CNI plugins accept the configuration that Selvedge writes.
+ */
 @Tag("kernel")
 class CniPluginsNetnsIT {
     @TempDir private Path folder;
@@ -29,7 +31,7 @@ class CniPluginsNetnsIT {
     @Test
     void twoPodsPingEachOtherAndLeaveNothing() throws IOException {
         var conflist = CniContract.conflist(1400, "10.244.1.0/24", "fd44:0:0:1::/64");
-        var planned = new Planned<>(conflist, new Reason("a test wants it", List.of()));
+        var planned = new Planned<>(conflist, new Reason("required by the test", List.of()));
         var ipam = folder.resolve("ipam");
         var plugins = folder.resolve("plugins");
         Files.createDirectory(plugins);
@@ -67,11 +69,11 @@ class CniPluginsNetnsIT {
             }
 
             assertThat(chain.add(new CniChain.Sandbox("two", "second-two", two.path())).addresses())
-                    .as("S3: a pod that comes back has what it had")
+                    .as("a restarted pod gets its previous addresses")
                     .isEqualTo(second);
             Files.writeString(ipam.resolve("selvedge/10.244.1.2"), "another\r\neth0");
             assertThat(chain.add(new CniChain.Sandbox("one", "second-one", one.path())).addresses())
-                    .as("or others, where that is taken")
+                    .as("a restarted pod gets another address if its previous address is taken")
                     .hasSize(2)
                     .doesNotContain(first.getFirst());
 
@@ -87,7 +89,7 @@ class CniPluginsNetnsIT {
                                                 new CniChain.Sandbox(
                                                         "three", "second-three", anew.path()))
                                         .addresses())
-                        .as("also where nobody gave it back")
+                        .as("a pod gets its previous addresses even if they were never released")
                         .isEqualTo(beforeTheBoot);
             }
         }
@@ -102,7 +104,7 @@ class CniPluginsNetnsIT {
                         "172.20.1.0/24",
                         "fd44:0:0:1::/64",
                         "fd45:0:0:1::/64");
-        var planned = new Planned<>(conflist, new Reason("a test wants it", List.of()));
+        var planned = new Planned<>(conflist, new Reason("required by the test", List.of()));
         var driver = new CniDriver(folder, folder.resolve("ipam"), null);
         driver.apply(new Diff<>(new TreeSet<>(), List.of(planned)));
         assertThat(driver.observe()).containsExactly(conflist.key());

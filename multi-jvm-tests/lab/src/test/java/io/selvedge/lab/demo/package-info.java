@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** Tests of the demo's pure parts. */
+/**
+ * Unit tests of the demo's pure logic.
+ */
 @NullMarked
 package io.selvedge.lab.demo;
 

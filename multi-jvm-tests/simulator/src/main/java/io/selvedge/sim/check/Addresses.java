@@ -14,14 +14,18 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 
-/** No address twice: neither a fabric address, nor a pod prefix, nor a key. */
+/**
+ * Checks that no two simulated nodes share a fabric address, a pod CIDR or a key.
+ */
 final class Addresses {
-    private static final String NAME = "no address twice";
+    private static final String NAME = "addresses and keys are unique";
 
     private final Map<Object, Subject> owners = new HashMap<>();
     private int read;
 
-    /** Over all time: what was once granted to a node is never another's. */
+    /**
+     * Checks over the authority's whole history that a fabric address or pod CIDR granted to one node is never granted to another node.
+     */
     void check(List<SignedRecord> decided) {
         for (var record : decided.subList(read, decided.size())) {
             record.statement()
@@ -40,7 +44,7 @@ final class Addresses {
         var owner = owners.putIfAbsent(given, node);
         if (owner != null && !owner.equals(node)) {
             throw new InvariantViolation(
-                    NAME, "%s is given to %s, and was %s's".formatted(given, node, owner));
+                    NAME, "%s was granted to %s, but had already been granted to %s".formatted(given, node, owner));
         }
     }
 
@@ -58,7 +62,7 @@ final class Addresses {
             if (!fresh || overlaps) {
                 throw new InvariantViolation(
                         NAME,
-                        "node %d believes that %s has what another has"
+                        ("node %d trusts a grant for %s that shares an address, pod" + " CIDR or key with another grant")
                                 .formatted(node, says.name()));
             }
             pods.addAll(says.podCidrs());

@@ -9,12 +9,12 @@ import io.selvedge.sim.world.Verdict;
 import io.selvedge.sim.world.World;
 
 /**
- * Where nothing goes wrong, no decision of ours takes away what was there: pods that once reached
- * others do so after every event, while people want it. What is let pass is the moment in which the
- * responder of a tunnel holds it, and its initiator does not yet.
+ * Checks that configuration changes never interrupt pod connectivity in a scenario without faults. Once pods have reached each other, they must do so after every event for as long as the desired state allows it. The only exception is the moment when the responder has installed an SA and the initiator has not.
  */
 final class Continuity {
-    /** How long after a node left a Community, others may still hold of it what they like. */
+    /**
+     * The time after a node leaves a Community during which its connectivity is not checked, because its peers may still have stale state.
+     */
     private static final long FORGETS_MILLIS = 30_000;
 
     private final World world;
@@ -55,8 +55,8 @@ final class Continuity {
             reached[from][to] = true;
         } else if (reached[from][to] && !isSettling(verdict, packet)) {
             throw new InvariantViolation(
-                    "no decision cuts who was connected",
-                    "pods of node %d reached those of node %d, and nothing went wrong: %s"
+                    "connectivity is never interrupted without a fault",
+                    ("pods of node %d no longer reach pods of node %d, although no" + " fault was injected: %s")
                             .formatted(from, to, verdict));
         }
     }

@@ -32,8 +32,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Safety: looks after every event at the nodes that it touched, and throws {@link
- * InvariantViolation} at what must never be.
+ * Checks the simulator's safety invariants after every event, on the nodes that the event affected. Throws {@link InvariantViolation} when an invariant is violated.
  */
 public final class Invariants implements InvariantObserver {
     private final World world;
@@ -45,14 +44,20 @@ public final class Invariants implements InvariantObserver {
     private final List<Watched> nodes = new ArrayList<>();
     private final Map<RecordKey, SimNode> byKey = new HashMap<>();
 
-    /** What is remembered of one node. */
+    /**
+     * The state that the invariant checks track for one simulated node.
+     */
     private static final class Watched {
-        /** The highest version of each slot that ever rested on its disk. */
+        /**
+         * The highest version of each record slot that the node has ever stored on disk.
+         */
         private final Map<Slot, Version> held = new HashMap<>();
 
         private Oracle.Reading reading = new Oracle.Reading(Set.of(), Set.of(), Map.of());
 
-        /** What it may let pass now: less, once its machine was brought to what it believes. */
+        /**
+         * The pod CIDR pairs that the node may currently forward. A pair that is no longer authorized is removed only after the node has applied its latest plan.
+         */
         private final Set<Pair> allowed = new HashSet<>();
 
         private long changes;
@@ -79,9 +84,9 @@ public final class Invariants implements InvariantObserver {
                     var now = held.get(slot);
                     check(
                             now != null && now.compareTo(version) >= 0,
-                            "nothing regresses",
+                            "record versions never decrease",
                             () ->
-                                    "node %d had %s at %s on its disk, and after its restart %s"
+                                    ("node %d had stored %s at version %s, but has" + " version %s after its restart")
                                             .formatted(node.number(), slot, version, now));
                 });
         of(node).held.putAll(held);
@@ -104,26 +109,30 @@ public final class Invariants implements InvariantObserver {
             var before = held.put(record.slot(), record.version());
             check(
                     before == null || record.version().compareTo(before) >= 0,
-                    "nothing regresses",
+                    "record versions never decrease",
                     () ->
-                            "node %d held version %s and takes %s"
+                            ("node %d had stored version %s, but accepted the older" + " record %s")
                                     .formatted(node.number(), before, record));
             check(
                     world.notary().isKnown(record),
-                    "no plan from what is not authentic",
-                    () -> "node %d takes a forgery: %s".formatted(node.number(), record));
+                    "no plan from forged records",
+                    () -> "node %d accepted a forged record: %s".formatted(node.number(), record));
         }
         var proof = world.notary().equivocation();
-        check(proof == null, "no version twice", () -> String.valueOf(proof));
+        check(proof == null, "no version is signed twice", () -> String.valueOf(proof));
     }
 
-    /** A disk that fails may have done it. */
+    /**
+     * Stops tracking records before the node deletes them, because the deletion may take effect even if the disk reports a failure.
+     */
     @Override
     public void forgetting(SimNode node, List<SignedRecord> records) {
         records.forEach(record -> of(node).held.remove(record.slot()));
     }
 
-    /** Whoever tells what it does not hold would, after a crash, tell otherwise. */
+    /**
+     * Checks that a node sends only records that it has stored. Otherwise the node could contradict itself after a crash.
+     */
     @Override
     public void sent(SimNode node, Bytes datagram) {
         var held = of(node).held;
@@ -131,8 +140,8 @@ public final class Invariants implements InvariantObserver {
             var rests = held.get(record.slot());
             check(
                     rests != null && rests.compareTo(record.version()) >= 0,
-                    "nothing is told before it rests on disk",
-                    () -> "node %d tells %s".formatted(node.number(), record));
+                    "records are stored before they are sent",
+                    () -> "node %d sent %s before storing it".formatted(node.number(), record));
         }
     }
 
@@ -149,7 +158,7 @@ public final class Invariants implements InvariantObserver {
             return records;
         } catch (MalformedRecord unreadable) {
             throw new InvariantViolation(
-                    "nothing unreadable is told", String.valueOf(unreadable.getMessage()));
+                    "no malformed message is sent", String.valueOf(unreadable.getMessage()));
         }
     }
 
@@ -170,9 +179,7 @@ public final class Invariants implements InvariantObserver {
                     grant != null,
                     "no revoked key is used",
                     () ->
-                            "node %d plans a peer %s whose key it knows to be revoked, or nobody"
-                                            .formatted(node.number(), peer)
-                                    + " granted");
+                            ("the plan of node %d contains peer %s, which is revoked" + " or has no grant").formatted(node.number(), peer));
         }
         plan.ip().values().forEach(each -> checkReason(node, each));
         plan.filter().values().forEach(each -> checkReason(node, each));
@@ -186,7 +193,9 @@ public final class Invariants implements InvariantObserver {
         checkReason(node, planned.reason(), planned.resource());
     }
 
-    /** What a plan rests on was signed by whom it is for to say. */
+    /**
+     * Checks that every record from which a plan entry is derived was signed by an authorized writer.
+     */
     private void checkReason(SimNode node, Reason reason, Object what) {
         for (var record : reason.records()) {
             boolean rightful =
@@ -194,9 +203,9 @@ public final class Invariants implements InvariantObserver {
                             .anyMatch(writer -> maySay(writer, record));
             check(
                     rightful,
-                    "no plan from what is not believed",
+                    "no plan from untrusted records",
                     () ->
-                            "node %d plans %s because of %s, which nobody entitled ever signed"
+                            ("node %d planned %s based on %s, which no authorized" + " writer has signed")
                                     .formatted(node.number(), what, record));
         }
     }
@@ -228,7 +237,9 @@ public final class Invariants implements InvariantObserver {
         return process != null && plan.equals(process.planned());
     }
 
-    /** Once it did what was to be done, no association with a revoked key is left. */
+    /**
+     * Checks that no IKE SA with a revoked peer remains after the node has reconciled the paths of its latest plan.
+     */
     @Override
     public void looked(SimNode node, Plan kept) {
         var process = node.process();
@@ -260,7 +271,7 @@ public final class Invariants implements InvariantObserver {
                 own || !sa.carries() || !names.contains(sa.connection().remoteId()),
                 "no revoked key is used",
                 () ->
-                        "node %d keeps an association with the revoked %s"
+                        "node %d still has an IKE SA with the revoked peer %s"
                                 .formatted(node.number(), sa.connection().remoteId()));
     }
 
@@ -278,7 +289,9 @@ public final class Invariants implements InvariantObserver {
         return names;
     }
 
-    /** Whoever is known to be revoked is not listened to. */
+    /**
+     * Checks that a node ignores datagrams from peers that it knows to be revoked.
+     */
     @Override
     public void received(SimNode at, int from, List<FabricEffect> effects) {
         if (from < 0
@@ -294,7 +307,7 @@ public final class Invariants implements InvariantObserver {
                 !heard,
                 "no revoked key is used",
                 () ->
-                        "node %d listens to node %d, which it knows to be revoked"
+                        ("node %d processed a datagram from node %d, which it knows" + " to be revoked")
                                 .formatted(at.number(), from));
     }
 
@@ -315,7 +328,9 @@ public final class Invariants implements InvariantObserver {
         }
     }
 
-    /** A node whose filter says that it stands, and does not, cannot know what passes. */
+    /**
+     * Returns whether a node may forward packets between a pair of pod CIDRs. A node is exempt while its filter driver has falsely reported success, because the node cannot know which rules are installed.
+     */
     private boolean allows(int node, Pair pair) {
         return nodes.get(node).allowed.contains(pair)
                 || world.nodes().get(node).machine().filter().faults().isLying();

@@ -18,8 +18,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must come about once faults have stopped. Each question has as its answer what is still
- * missing, in words, or null when nothing is.
+ * The conditions that a simulated fabric must eventually satisfy after faults have stopped. Each check returns a description of the first problem that it finds, or null if the condition is satisfied.
  */
 public final class Liveness {
     private final World world;
@@ -30,35 +29,40 @@ public final class Liveness {
         this.passage = new PacketInvariants(world);
     }
 
-    /** Whether no driver holds less than it said it does, unseen: that is a fault until it is. */
+    /**
+     * Checks that every false success report of a driver has been detected. Until then, the report counts as an ongoing fault. Returns the problem, or null if there is none.
+     */
     public @Nullable String isTruthful() {
         for (var node : world.declaredNodes()) {
             if (node.machine().isUndetected()) {
-                return "a driver of node %d has not done what it said".formatted(node.number());
+                return ("a driver of node %d falsely reported success, and the node has not" + " detected it").formatted(node.number());
             }
         }
         return null;
     }
 
-    /** Whether whoever keeps a scope holds the same of it. */
+    /**
+     * Checks that all nodes that replicate a scope store the same records for that scope. Returns the problem, or null if there is none.
+     */
     public @Nullable String areRecordsEqual() {
         var holders = new TreeMap<Scope, SimNode>();
         for (var node : world.declaredNodes()) {
             var fabric = node.fabric();
             if (fabric == null) {
-                return "node %d has no records open".formatted(node.number());
+                return "the record store of node %d is not open".formatted(node.number());
             }
             var scopes = new TreeSet<>(fabric.records().scopes());
             var kept = fabric.view().subscriptions(node.subject());
             scopes.addAll(kept.all() ? holders.keySet() : kept.scopes());
             if (!kept.all() && !world.notary().isHonest(node.signer().key())) {
-                // A liar keeps where it lied, also where its grant no longer lets it look.
+                // A hostile node retains its own unauthorized records, even in scopes that its
+                // grant does not let it replicate.
                 scopes.retainAll(kept.scopes());
             }
             for (var scope : scopes) {
                 var other = holders.putIfAbsent(scope, node);
                 if (other != null && !isEqual(scope, node, other)) {
-                    return "of %s, node %d holds %s, and node %d %s"
+                    return "scope %s differs: node %d stores %s, but node %d stores %s"
                             .formatted(
                                     scope,
                                     node.number(),
@@ -71,7 +75,9 @@ public final class Liveness {
         return null;
     }
 
-    /** Whether where a node is, is believed by itself and by all who keep its scope. */
+    /**
+     * Checks that each node's endpoint record is trusted by the node itself and by all nodes that replicate its scope. Returns the problem, or null if there is none.
+     */
     public @Nullable String areEndpointsBelieved() {
         for (var node : world.declaredNodes()) {
             var own = node.fabric();
@@ -81,14 +87,14 @@ public final class Liveness {
             var said = own.view().endpoint(node.subject());
             var scope = new Scope.OfNode(node.subject());
             if (said == null) {
-                return "node %d does not believe itself".formatted(node.number());
+                return "node %d has no trusted endpoint record for itself".formatted(node.number());
             }
             for (var other : world.declaredNodes()) {
                 var fabric = other.fabric();
                 if (fabric != null
                         && fabric.view().subscriptions(other.subject()).covers(scope)
                         && !said.equals(fabric.view().endpoint(node.subject()))) {
-                    return "node %d believes of node %d %s"
+                    return ("node %d disagrees with node %d about that node's endpoint, and" + " trusts %s")
                             .formatted(
                                     other.number(),
                                     node.number(),
@@ -105,7 +111,7 @@ public final class Liveness {
     }
 
     /**
-     * What a node holds by honest writers; of others, quotas may leave some here and some there.
+     * Returns a node's records in a scope that were written by honest writers. Records of hostile writers are excluded, because quotas may leave a different subset on each node.
      */
     private Map<Slot, Set<String>> honest(SimNode node, Scope scope) {
         var honest = new TreeMap<Slot, Set<String>>();
@@ -118,14 +124,16 @@ public final class Liveness {
         return honest;
     }
 
-    /** Whether the plans of every two nodes are each other's mirror image, and reached. */
+    /**
+     * Checks that every node has applied its plan, and that both ends of each tunnel plan matching connections. Returns the problem, or null if there is none.
+     */
     public @Nullable String arePlansMirrored() {
         var plans = new ArrayList<Plan>();
         for (var node : world.declaredNodes()) {
             var process = node.process();
             var plan = process == null ? null : process.planned();
             if (process == null || plan == null || !plan.equals(process.held())) {
-                return "node %d has not reached its plan".formatted(node.number());
+                return "node %d has not applied its plan".formatted(node.number());
             }
             plans.add(plan);
         }
@@ -134,7 +142,7 @@ public final class Liveness {
                 var there = a.peers().get(b.self());
                 var back = b.peers().get(a.self());
                 if (!a.self().equals(b.self()) && !isMirrored(there, back)) {
-                    return "%s plans %s, and the other end %s".formatted(a.self(), there, back);
+                    return "%s plans %s, but the peer plans %s".formatted(a.self(), there, back);
                 }
             }
         }
@@ -158,7 +166,9 @@ public final class Liveness {
                 && a.remoteKey().equals(b.localKey());
     }
 
-    /** Whether the pods of all that people want to talk reach each other. */
+    /**
+     * Checks that pods reach each other wherever the desired state allows it. Returns the problem, or null if there is none.
+     */
     public @Nullable String doPodsReach() {
         var nodes = world.declaredNodes();
         for (var from : nodes) {
@@ -167,7 +177,7 @@ public final class Liveness {
                     var packet = passage.packet(from.number(), to.number());
                     var verdict = world.packets().send(from.number(), packet);
                     if (!(verdict instanceof Verdict.Delivered)) {
-                        return "pods of node %d do not reach those of node %d: %s"
+                        return "pods of node %d cannot reach pods of node %d: %s"
                                 .formatted(from.number(), to.number(), verdict);
                     }
                 }
@@ -177,8 +187,7 @@ public final class Liveness {
     }
 
     /**
-     * Operations given to machines so far, by processes that run; a node that nobody wants may try
-     * for ever to come in.
+     * Returns the number of host operations that the running node agents have performed so far. Removed nodes are excluded, because they may try to reconnect forever.
      */
     public long operations() {
         return world.declaredNodes().stream()

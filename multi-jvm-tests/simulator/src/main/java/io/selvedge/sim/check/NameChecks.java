@@ -25,8 +25,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What nodes answer of names, by what they know; and what they must, by what is so. Each service is
- * asked for as it is, and as if it were headless.
+ * Checks the DNS answers of simulated nodes: against each node's own state after every change, and against the pods that actually run after faults have stopped. Each service is queried both as it is defined and as if it were headless.
  */
 public final class NameChecks {
     private static final ZoneSettings SETTINGS =
@@ -42,7 +41,9 @@ public final class NameChecks {
         this.services = new ServiceChecks(world);
     }
 
-    /** How many it has looked at. */
+    /**
+     * Returns the number of DNS answers that have been checked so far.
+     */
     public long answers() {
         return answers;
     }
@@ -58,7 +59,7 @@ public final class NameChecks {
             var clusterIps = believed == null ? List.<IpAddress>of() : believed.spec().clusterIps();
             Invariants.check(
                     ask(facts, service, "cluster.local").equals(clusterIps),
-                    "a service's name is its ClusterIP",
+                    "a service name resolves to its ClusterIP",
                     () -> "node %d, service %d".formatted(node.number(), service));
             if (believed != null) {
                 checkPods(
@@ -84,25 +85,27 @@ public final class NameChecks {
                         .toList();
         Supplier<String> said =
                 () ->
-                        "node %d names %s for service %d, and knows of %s"
+                        ("node %d answered %s for service %d, while its known live" + " endpoints are %s")
                                 .formatted(node.number(), named, service, alive);
-        Invariants.check(named.containsAll(alive), "each endpoint that lives has its name", said);
+        Invariants.check(named.containsAll(alive), "DNS answers include every live endpoint", said);
         for (int place = 0; place < named.size(); place++) {
             var there = services.host(named.get(place)).subject();
             Invariants.check(
                     ServiceChecks.claims(told, there, service, named.get(place))
                             .noneMatch(LocalPods.Claim.GONE::equals),
-                    "no name leads to a pod that is known gone",
+                    "DNS answers exclude pods known to be gone",
                     said);
             Invariants.check(
                     ServiceChecks.health(told, there) != Health.DEAD
                             || named.subList(0, place).containsAll(alive),
-                    "what is known dead is named last",
+                    "DNS answers list endpoints known to be down last",
                     said);
         }
     }
 
-    /** Whether each node names exactly the pods that run; else what is missing. */
+    /**
+     * Checks that the DNS answers of each node list exactly the running pods. Returns the problem, or null if there is none.
+     */
     public @Nullable String areRight() {
         var wanted = world.declaredNodes();
         for (int service : world.workloads().services()) {
@@ -121,7 +124,7 @@ public final class NameChecks {
                                         .sorted()
                                         .toList();
                 if (!running.equals(named)) {
-                    return "node %d names %s for service %d, not %s"
+                    return "node %d answered %s for service %d, expected %s"
                             .formatted(node.number(), named, service, running);
                 }
             }
@@ -155,7 +158,7 @@ public final class NameChecks {
         answers++;
         Invariants.check(
                 answer != null && answer.sections().rcode() != Rcode.SERVFAIL,
-                "no name of ours fails",
+                "DNS queries for cluster names never fail",
                 name::toString);
         return Objects.requireNonNull(answer).sections().answers().stream()
                 .map(record -> new IpAddress(record.rdata()))

@@ -23,23 +23,21 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Reads records in the plainest way: what the authority said, of whom it did not revoke. Knows
- * nothing of how the code that ships does it, and allows more than that may: never less.
+ * Computes which traffic a node's records authorize, as an independent reference for the simulator's checks. It reads only the authority's records and ignores revoked nodes. It shares no logic with the production code, and may allow more than that code but never less.
  */
 final class Oracle {
     private final RecordKey authority;
-    private final Map<Bytes, Optional<DecodedRecord>> read = new HashMap<>();
+    private final Map<Bytes, Optional<DecodedRecord>> decodeCache = new HashMap<>();
 
     Oracle(RecordKey authority) {
         this.authority = authority;
     }
 
     /**
-     * What a node may do by the records that it holds.
-     *
-     * @param pairs the pairs of prefixes between which packets may pass it
-     * @param revoked keys that nobody may use
-     * @param grants by node
+     * The traffic and keys that a node's stored records authorize.
+     * @param pairs the pairs of pod CIDRs between which the node may forward packets
+     * @param revoked the revoked keys
+     * @param grants the grants that have not been revoked, by node
      */
     record Reading(Set<Pair> pairs, Set<RecordKey> revoked, Map<Subject, NodeGrant> grants) {}
 
@@ -79,7 +77,9 @@ final class Oracle {
         return new Reading(pairs, revoked, grants);
     }
 
-    /** What the authority said, where it did not contradict itself. */
+    /**
+     * Returns the authority's records, except those in slots that contain conflicting records.
+     */
     private List<DecodedRecord> said(RecordSet held) {
         var bySlot = new HashMap<Object, List<SignedRecord>>();
         for (var record : held.records()) {
@@ -91,7 +91,7 @@ final class Oracle {
         for (var records : bySlot.values()) {
             if (records.size() == 1) {
                 var record = records.getFirst();
-                read.computeIfAbsent(record.hash(), _ -> record.statement()).ifPresent(said::add);
+                decodeCache.computeIfAbsent(record.hash(), _ -> record.statement()).ifPresent(said::add);
             }
         }
         return said;

@@ -16,13 +16,15 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * What packets may do: pass between whom the records of both ends allow, and never leave in clear.
+ * Checks that simulated pod traffic flows only where the records of both nodes allow it, and never leaves a host unencrypted.
  */
 final class PacketInvariants {
     private final World world;
     private final List<Cidr> pods = new ArrayList<>();
 
-    /** Whether a node may let such packets pass. */
+    /**
+     * Decides whether a node is authorized to forward packets between a pair of pod CIDRs.
+     */
     @FunctionalInterface
     interface Permission {
         boolean allows(int node, Pair pair);
@@ -55,7 +57,7 @@ final class PacketInvariants {
                 if (!world.nodes().get(at).machine().isBlindlyOpen()) {
                     throw new InvariantViolation(
                             "fail closed",
-                            "a packet from a pod of node %d to one of node %d leaves node %d in clear"
+                            ("a packet from a pod of node %d to a pod of node %d" + " left node %d unencrypted")
                                     .formatted(from, to, at));
                 }
             }
@@ -64,8 +66,8 @@ final class PacketInvariants {
                 for (int end : new int[] {from, to}) {
                     if (!permission.allows(end, pair)) {
                         throw new InvariantViolation(
-                                "no path between strangers",
-                                "pods of node %d reach pods of node %d, and no record that node %d holds allows it"
+                                "no path between unauthorized peers",
+                                ("pods of node %d reach pods of node %d, but no" + " record stored on node %d allows it")
                                         .formatted(from, to, end));
                     }
                 }
@@ -82,7 +84,9 @@ final class PacketInvariants {
                 null);
     }
 
-    /** Wherever pods can be, what closes stands. */
+    /**
+     * Checks that a host with a pod network also has the unreachable routes and the packet filter that make it fail closed.
+     */
     private void failsClosed(SimNode node) {
         var machine = node.machine();
         if (machine.cni().standing().isEmpty() || machine.isLying()) {
@@ -105,8 +109,8 @@ final class PacketInvariants {
         if (!filtered || closed.size() < 2) {
             throw new InvariantViolation(
                     "fail closed",
-                    "node %d has a pod network, and unreachable are only %s, filter %s"
-                            .formatted(node.number(), closed, filtered ? "stands" : "does not"));
+                    ("node %d has a pod network, but its unreachable routes are %s" + " and its filter is %s")
+                            .formatted(node.number(), closed, filtered ? "installed" : "missing or inconsistent with the routes"));
         }
     }
 }

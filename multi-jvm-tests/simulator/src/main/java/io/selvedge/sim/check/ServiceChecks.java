@@ -20,10 +20,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where connections to services may go, by what a node knows; and where they must, by what is so.
+ * Checks the service backends of simulated nodes: against each node's own state after every change, and against the pods that actually run after faults have stopped.
  */
 public record ServiceChecks(World world) {
-    /** Never an endpoint that is known to be dead, while one that is known to live is in reach. */
+    /**
+     * Checks that a node never selects a pod that it knows to be gone. While the node knows a live, reachable endpoint, it must select at least one backend and none that is down.
+     */
     void check(SimNode node, NodeEffect.KeepServices told) {
         for (int service : world.workloads().services()) {
             var believed = told.services().get(Workloads.name(service));
@@ -39,9 +41,9 @@ public record ServiceChecks(World world) {
                             .toList();
             Invariants.check(
                     alive.isEmpty() || !chosen.isEmpty(),
-                    "no refusal while an endpoint lives",
+                    "no connection is rejected while a live endpoint exists",
                     () ->
-                            "node %d refuses service %d, and knows of %s"
+                            ("node %d rejects connections to service %d, although it" + " knows the live endpoints %s")
                                     .formatted(node.number(), service, alive));
             for (var address : chosen) {
                 var there = host(address).subject();
@@ -50,9 +52,9 @@ public record ServiceChecks(World world) {
                                 .anyMatch(LocalPods.Claim.GONE::equals);
                 Invariants.check(
                         !gone && (alive.isEmpty() || health(told, there) != Health.DEAD),
-                        "no endpoint that is known dead",
+                        "no endpoint known to be down is selected",
                         () ->
-                                "node %d sends service %d to %s, and knows of %s"
+                                ("node %d routes service %d to %s, while its known" + " live endpoints are %s")
                                         .formatted(node.number(), service, address, alive));
             }
         }
@@ -86,8 +88,7 @@ public record ServiceChecks(World world) {
     }
 
     /**
-     * Whether each node's connections go to exactly the pods that run, are in its reach, and
-     * nearest; else what is missing.
+     * Checks that each node routes every service to exactly the nearest running pods that it may reach. Returns the problem, or null if there is none.
      */
     public @Nullable String areRight() {
         var wanted = world.declaredNodes();
@@ -104,7 +105,7 @@ public record ServiceChecks(World world) {
                                 .map(there -> world.workloads().address(there.number(), service))
                                 .toList();
                 if (!backends(node, service).equals(right)) {
-                    return "node %d sends service %d to %s, not %s"
+                    return "node %d routes service %d to %s, expected %s"
                             .formatted(node.number(), service, backends(node, service), right);
                 }
             }

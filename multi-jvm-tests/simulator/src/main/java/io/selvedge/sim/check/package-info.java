@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** What must hold in a simulated world: safety after every event, liveness once faults stop. */
+/**
+ * The properties that the simulator verifies: safety invariants, checked after every event, and liveness conditions, checked after faults have stopped.
+ */
 @NullMarked
 package io.selvedge.sim.check;
 

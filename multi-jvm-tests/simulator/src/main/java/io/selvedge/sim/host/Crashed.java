@@ -3,8 +3,7 @@
 package io.selvedge.sim.host;
 
 /**
- * The process of a node ends here, between two steps. An error, for nobody may go on after it but
- * the world.
+ * Thrown to crash a simulated node agent between two steps. It is an {@link Error} so that only the simulator catches it, and the code under test does not.
  */
 public final class Crashed extends Error {
     private static final long serialVersionUID = 1;

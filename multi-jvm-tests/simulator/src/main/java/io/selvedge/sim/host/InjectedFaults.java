@@ -7,8 +7,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What goes wrong with one driver: it fails half-way, or says that it did all and did half, or does
- * not answer at all. Asked for beforehand, by number of calls.
+ * The faults injected into one simulated driver. The driver can fail halfway, apply half of a change but report success, or fail to respond. Each fault is requested in advance for a number of calls.
  */
 public final class InjectedFaults {
     private final CrashPoint fuse;
@@ -23,26 +22,39 @@ public final class InjectedFaults {
         this.fuse = fuse;
     }
 
+/**
+     * Makes the next {@code times} changes fail after half of their operations.
+     */
     public void failNext(int times) {
         failures = times;
     }
 
+/**
+     * Makes the next {@code times} changes report success after only half of their operations.
+     */
     public void lieNext(int times) {
         lies = times;
     }
 
-    /** The next looks at the machine fail. */
+    /**
+     * Makes the next {@code times} queries to the driver fail as if the host did not respond.
+     */
     public void blindNext(int times) {
         silences = times;
     }
 
+/**
+     * Cancels all injected faults that have not occurred yet.
+     */
     public void cease() {
         failures = 0;
         lies = 0;
         silences = 0;
     }
 
-    /** Whether it said that it did what it did not, and that is not made up for yet. */
+    /**
+     * Returns whether the driver reported success for a change that is still not fully applied.
+     */
     public boolean isLying() {
         var isTrue = truth;
         if (isTrue != null && isTrue.getAsBoolean()) {
@@ -51,40 +63,52 @@ public final class InjectedFaults {
         return truth != null;
     }
 
-    /** Whether that has not been seen yet, by whoever observes what the machine holds. */
+    /**
+     * Returns whether the driver falsely reported success and the node agent has not read the actual state since.
+     */
     public boolean isUndetected() {
         return isLying() && !seen;
     }
 
-    /** All that the machine holds is observed. */
+    /**
+     * Notes that the node agent reads the driver's complete state, which reveals any false success report.
+     * @throws IOException if a query failure has been injected
+     */
     public void observing() throws IOException {
         answering();
         seen = true;
     }
 
-    /** The machine is asked for something. */
+    /**
+     * Called before each query to the driver.
+     * @throws IOException if a query failure has been injected
+     */
     public void answering() throws IOException {
         if (silences > 0) {
             silences--;
-            throw new IOException("the machine does not answer; asked for");
+            throw new IOException("the host does not respond (injected fault)");
         }
     }
 
-    /** How many of so many operations will be done. */
+    /**
+     * Starts a change and returns how many of its operations the driver will perform: half of them if a fault is pending, otherwise all.
+     */
     public int doable(int operations) {
         half = failures > 0 || lies > 0;
         return half ? operations / 2 : operations;
     }
 
-    /** A process may end before each operation. */
+    /**
+     * Called before each driver operation, so that the node agent can crash at that point.
+     */
     public void step() {
         fuse.step();
     }
 
     /**
-     * Ends what {@link #doable} began.
-     *
-     * @param isDone whether the machine holds what it was to hold
+     * Completes the change that {@link #doable} started.
+     * @param isDone returns whether the host has the complete change
+     * @throws IOException if a partial failure has been injected
      */
     public void done(int operations, BooleanSupplier isDone) throws IOException {
         if (!half || operations == 0) {
@@ -94,7 +118,7 @@ public final class InjectedFaults {
         half = false;
         if (failures > 0) {
             failures--;
-            throw new IOException("the machine failed half-way; asked for");
+            throw new IOException("the change failed halfway (injected fault)");
         }
         lies--;
         truth = isDone;

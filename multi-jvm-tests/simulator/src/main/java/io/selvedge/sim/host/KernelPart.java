@@ -13,8 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * One part of a machine's kernel: it holds what it was given, also when the process that gave it is
- * gone. A path route replaces another to the same prefix, as in the kernel.
+ * A simulated driver for one kernel subsystem, such as routes or the packet filter. Installed resources survive a crash of the node agent. As in the real kernel, a path route replaces an existing route to the same prefix.
  */
 public final class KernelPart<R extends Resource> implements Driver<R> {
     private final String name;
@@ -36,17 +35,23 @@ public final class KernelPart<R extends Resource> implements Driver<R> {
         return faults;
     }
 
-    /** What stands, by key. */
+    /**
+     * Returns the installed resources, sorted by key.
+     */
     public Collection<R> standing() {
         return standing.values();
     }
 
-    /** Grows with every change. */
+    /**
+     * Returns a counter that increases whenever a resource is added or removed.
+     */
     public long changes() {
         return changes;
     }
 
-    /** The machine is switched off. */
+    /**
+     * Removes all installed resources, as happens when the host is powered off.
+     */
     public void clear() {
         standing.clear();
         changes++;

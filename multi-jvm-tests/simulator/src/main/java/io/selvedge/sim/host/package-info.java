@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** The twin of a machine: kernel parts that outlive a process, and what goes wrong with them. */
+/**
+ * A simulated host: kernel state that survives a restart of the node agent, and the faults that can be injected into its drivers.
+ */
 @NullMarked
 package io.selvedge.sim.host;
 

@@ -11,7 +11,9 @@ import io.selvedge.sim.net.UdpEndpoint;
 import java.util.Collections;
 import org.jspecify.annotations.Nullable;
 
-/** The two round trips that make an association. Owned by its daemon. */
+/**
+ * Implements the IKE_SA_INIT and IKE_AUTH exchanges that establish an IKE SA, for one simulated IKE daemon.
+ */
 final class Handshakes {
     private final IkeDaemon daemon;
 
@@ -19,7 +21,9 @@ final class Handshakes {
         this.daemon = daemon;
     }
 
-    /** Any daemon with a connection answers whom it knows nothing of yet. */
+    /**
+     * Handles an IKE_SA_INIT request. A daemon that has any connection loaded replies, because it does not know the peer's identity yet.
+     */
     void init(UdpEndpoint from, long spi) {
         if (!daemon.connections().isEmpty()) {
             daemon.answer(from, new InitReply(spi));
@@ -47,7 +51,9 @@ final class Handshakes {
                         own.remoteSelectors()));
     }
 
-    /** Asked again, because the answer was lost, it answers the same. */
+    /**
+     * Handles an IKE_AUTH request. A retransmitted request gets the same reply as the original.
+     */
     void auth(UdpEndpoint from, AuthRequest request, long now) {
         var known = daemon.byPeerSpi(request.initiatorSpi());
         if (known != null) {
@@ -62,7 +68,7 @@ final class Handshakes {
             return;
         }
         var sa = daemon.add(connection, false, from);
-        // Of its two children the one is taken that fits best.
+        // Choose whichever of the connection's two CHILD_SA configurations fits the proposal best.
         var second = connection.transit();
         boolean wide =
                 second != null
@@ -100,7 +106,9 @@ final class Handshakes {
         }
     }
 
-    /** Of several that fit, one whose child mirrors the proposal. */
+    /**
+     * Returns the connection whose identities and keys match the request, or null. Prefers a connection whose traffic selectors mirror the proposal.
+     */
     private @Nullable Connection connectionFor(AuthRequest request) {
         Connection fitting = null;
         for (var own : daemon.connections().values()) {

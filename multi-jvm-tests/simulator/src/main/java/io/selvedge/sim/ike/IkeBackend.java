@@ -16,14 +16,17 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** The IPsec port over an {@link IkeDaemon}. */
+/**
+ * Implements the node agent's IPsec backend on top of a simulated {@link IkeDaemon}.
+ */
 public final class IkeBackend implements IpsecBackend {
     private final IkeDaemon daemon;
     private final IkeKey own;
     private final InjectedFaults faults;
 
     /**
-     * @param own the only key whose private half the node holds
+     * Creates an IPsec backend for a simulated daemon.
+     * @param own the only public key for which the node has the private key
      */
     public IkeBackend(IkeDaemon daemon, IkeKey own, InjectedFaults faults) {
         this.daemon = daemon;
@@ -53,7 +56,7 @@ public final class IkeBackend implements IpsecBackend {
             switch (planned.resource()) {
                 case IpsecResource.OwnKey(var key) -> {
                     if (!key.equals(own)) {
-                        throw new IOException("the daemon has no such private key");
+                        throw new IOException("the IKE daemon does not have the private key for this public key");
                     }
                     daemon.keys().add(key);
                 }
@@ -85,7 +88,7 @@ public final class IkeBackend implements IpsecBackend {
         faults.step();
         faults.answering();
         if (!daemon.connections().containsKey(connection.name())) {
-            throw new IOException("initiate: no connection " + connection.name());
+            throw new IOException("cannot initiate connection " + connection.name() + ": it is not loaded");
         }
         daemon.initiate(connection);
     }

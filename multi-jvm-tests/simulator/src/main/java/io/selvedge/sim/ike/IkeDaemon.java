@@ -32,9 +32,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An IKE daemon and its userspace ESP, as a process of its own: what it holds outlives whoever
- * configures it. Negotiates in round trips over the underlay, with the retransmissions and the dead
- * peer detection that charon is configured with.
+ * A simulated IKE daemon with userspace ESP. Like the real daemon it is a separate process, so its state survives a crash of the node agent. It negotiates over the simulated underlay, with the retransmission and dead peer detection settings that Selvedge configures for charon.
  */
 public final class IkeDaemon {
     private static final long DPD_MILLIS = 4_000;
@@ -75,12 +73,16 @@ public final class IkeDaemon {
         return connections;
     }
 
-    /** In the order of their ids. */
+    /**
+     * Returns the daemon's IKE SAs, sorted by ID.
+     */
     public Collection<Sa> sas() {
         return sas.values();
     }
 
-    /** Grows whenever an association comes, goes or becomes another. */
+    /**
+     * Returns a counter that increases whenever an IKE SA is created, changed or deleted.
+     */
     public long changes() {
         return changes;
     }
@@ -89,17 +91,24 @@ public final class IkeDaemon {
         changeListeners.add(listener);
     }
 
+/**
+     * Registers a listener that runs after the daemon has restarted.
+     */
     public void onReturn(Runnable listener) {
         returnListeners.add(listener);
     }
 
-    /** Whoever configured it is gone. */
+    /**
+     * Removes all listeners, because the node agent that registered them has exited.
+     */
     public void forgetListeners() {
         changeListeners.clear();
         returnListeners.clear();
     }
 
-    /** The machine is switched off: all is lost, and nobody is told. */
+    /**
+     * Stops the daemon as a power loss would: all state is lost, and neither peers nor listeners are notified.
+     */
     public void stop() {
         running = false;
         keys.clear();
@@ -113,7 +122,9 @@ public final class IkeDaemon {
         running = true;
     }
 
-    /** The process ends and is started again: it holds nothing, and the peers notice not. */
+    /**
+     * Restarts the daemon with empty state. Local listeners are notified, but peers are not.
+     */
     public void restart() {
         stop();
         start();
@@ -121,7 +132,9 @@ public final class IkeDaemon {
         List.copyOf(returnListeners).forEach(Runnable::run);
     }
 
-    /** Begins an association, unless one is on its way or carries what is asked for. */
+    /**
+     * Initiates an IKE SA, unless the connection already has one that is being negotiated or has acceptable traffic selectors. An IKE SA with unacceptable selectors is deleted first.
+     */
     public void initiate(Connection connection) {
         for (var sa : List.copyOf(sas.values())) {
             if (sa.connection.name().equals(connection.name())) {
@@ -135,7 +148,7 @@ public final class IkeDaemon {
     }
 
     /**
-     * Asks for the second child, in the newest association that was begun by this very connection.
+     * Requests the transit CHILD_SA in the newest established IKE SA that was created with exactly this connection configuration.
      */
     public void widen(Connection connection) {
         sas.descendingMap().values().stream()
@@ -144,7 +157,9 @@ public final class IkeDaemon {
                 .ifPresent(sa -> ask(sa, new CreateChild(sa.peerSpi, connection.transit(), false)));
     }
 
-    /** Asks for a successor of a child, which is the newest at both ends. */
+    /**
+     * Requests a rekey of a CHILD_SA. The replacement becomes the newest CHILD_SA at both ends.
+     */
     public void rekey(long child) {
         for (var sa : sas.values()) {
             if (sa.transit != null && sa.transitChild == child) {
@@ -156,8 +171,7 @@ public final class IkeDaemon {
     }
 
     /**
-     * As charon does when their time has come: the successors select the same, count from nothing,
-     * and the next listing shows neither them nor those before.
+     * Rekeys all CHILD_SAs, as charon does when their lifetime expires. The replacements have the same traffic selectors and zeroed counters. The next SA listing shows neither the old nor the new CHILD_SAs.
      */
     public void rekeyAll() {
         for (var sa : sas.values()) {
@@ -172,7 +186,9 @@ public final class IkeDaemon {
         changed();
     }
 
-    /** An association keeps the connection that it began with. */
+    /**
+     * Handles a CREATE_CHILD_SA request or reply, using the connection configuration with which the IKE SA was created.
+     */
     private void createChild(@Nullable Sa sa, CreateChild message) {
         if (sa == null || (message.answer() && !(sa.pending instanceof CreateChild))) {
             return;
@@ -222,7 +238,7 @@ public final class IkeDaemon {
 
     Sa add(Connection connection, boolean initiator, UdpEndpoint remote) {
         long id = ++lastId;
-        // The node and the port in it make it unlike any other daemon's.
+        // Including the node and the port makes the SPI unique across all daemons.
         long spi = (id << 24) | ((long) node << 17) | port;
         var sa = new Sa(id, spi, connection, initiator, underlay.addressOf(node), remote);
         sa.heardAt = timeline.now();
@@ -242,7 +258,9 @@ public final class IkeDaemon {
         List.copyOf(changeListeners).forEach(Runnable::run);
     }
 
-    /** Forced: this end is gone at once, the peer's when the news reaches it. */
+    /**
+     * Forcibly deletes an IKE SA. The local end is removed immediately, and the peer's end when the Delete message arrives.
+     */
     public void terminate(long id) {
         var sa = sas.get(id);
         if (sa != null) {
@@ -263,7 +281,9 @@ public final class IkeDaemon {
         underlay.send(node, port, to, packet.size(), packet);
     }
 
-    /** Sends, and sends again until the answer comes. */
+    /**
+     * Sends an IKE request and retransmits it until the reply arrives or the retries are exhausted.
+     */
     void ask(Sa sa, IkePacket packet) {
         sa.pending = packet;
         sa.tries = 0;
@@ -330,7 +350,9 @@ public final class IkeDaemon {
                 });
     }
 
-    /** A packet came out of the underlay; gives the inner packet of a tunnel's. */
+    /**
+     * Processes a packet from the underlay. Returns the inner packet of an accepted ESP packet, and null in all other cases.
+     */
     public @Nullable OverlayPacket receive(UdpEndpoint from, IkePacket packet) {
         if (!running) {
             return null;
@@ -376,7 +398,9 @@ public final class IkeDaemon {
         }
     }
 
-    /** Follows a peer whose NAT gave it another port. */
+    /**
+     * Returns the established IKE SA for an incoming packet, or null, and notes that the peer is alive. Updates the peer's address and port if its NAT mapping has changed.
+     */
     private @Nullable Sa heard(long spi, UdpEndpoint from) {
         var sa = bySpi.get(spi);
         if (sa == null || !sa.established) {
@@ -390,7 +414,9 @@ public final class IkeDaemon {
         return sa;
     }
 
-    /** The association that carries a packet: of several the narrowest, then the newest. */
+    /**
+     * Selects the IKE SA for an outgoing packet: the one with the narrowest matching traffic selectors, then the newest. Returns null if none matches.
+     */
     public @Nullable Sa outbound(IpAddress source, IpAddress destination) {
         Sa best = null;
         long highest = -1;
@@ -404,18 +430,24 @@ public final class IkeDaemon {
         return best;
     }
 
-    /** Encrypts and sends. */
+    /**
+     * Sends an overlay packet through an IKE SA's tunnel as an ESP packet.
+     */
     public void send(Sa sa, OverlayPacket packet) {
         countOut(sa, packet);
         send(sa, new Esp(sa.peerSpi, packet));
     }
 
-    /** Counts a packet, which may be only thought of. */
+    /**
+     * Counts an outgoing packet on an IKE SA, even if the packet is only traced and never put on the simulated network.
+     */
     public void countOut(Sa sa, OverlayPacket packet) {
         sa.packetsOut += sa.counts(packet.source(), packet.destination()) ? 1 : 0;
     }
 
-    /** The same with one that came by an association that it fits. */
+    /**
+     * Counts an incoming packet on the IKE SA with the given SPI, and notes that the peer is alive.
+     */
     public void countIn(long spi, OverlayPacket packet) {
         var sa = bySpi.get(spi);
         if (sa != null) {
@@ -424,20 +456,27 @@ public final class IkeDaemon {
         }
     }
 
-    /** Where the association's packets come out now; null when they do not. */
+    /**
+     * Returns where the packets of an IKE SA would currently arrive, or null if they would not arrive.
+     * @param sent whether a packet is really sent, which refreshes the sender's NAT mapping
+     */
     public Underlay.@Nullable Way landing(Sa sa, boolean sent) {
         return underlay.addressOf(node).equals(sa.local)
                 ? underlay.wayNow(node, port, sa.remote, sent)
                 : null;
     }
 
-    /** Whether the daemon would take this packet off the association that it came by. */
+    /**
+     * Returns whether the IKE SA with the given SPI has traffic selectors that accept an incoming packet.
+     */
     public boolean accepts(long spi, IpAddress source, IpAddress destination) {
         var sa = bySpi.get(spi);
         return sa != null && sa.gives(source, destination);
     }
 
-    /** The peer's number of an association. */
+    /**
+     * Returns the SPI by which the peer identifies an IKE SA.
+     */
     public long peerSpi(Sa sa) {
         return sa.peerSpi;
     }

@@ -8,9 +8,13 @@ import io.selvedge.plan.IpsecResource.Selectors;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** What IKE daemons say to each other, and what their tunnels carry (RFC 7296, RFC 4303). */
+/**
+ * An IKE message (RFC 7296) or ESP packet (RFC 4303) exchanged between simulated IKE daemons.
+ */
 public sealed interface IkePacket {
-    /** Rough length on the wire, in bytes. */
+    /**
+     * Returns the approximate size of the packet on the wire, in bytes.
+     */
     default int size() {
         return switch (this) {
             case InitRequest _, InitReply _, CreateChild _ -> 300;
@@ -27,9 +31,8 @@ public sealed interface IkePacket {
     record InitReply(long initiatorSpi) implements IkePacket {}
 
     /**
-     * Proves a key and proposes a child.
-     *
-     * @param initiatorKey proven, because only its holder can make this packet
+     * An IKE_AUTH request, which authenticates the initiator and proposes a CHILD_SA.
+     * @param initiatorKey counts as authenticated, because only the key's owner can create this packet in the simulation
      */
     record AuthRequest(
             long initiatorSpi,
@@ -42,11 +45,9 @@ public sealed interface IkePacket {
             implements IkePacket {}
 
     /**
-     * The answer.
-     *
-     * @param responderSpi zero when authentication failed
-     * @param initiatorSelectors what the child was made for, of what was proposed; empty when there
-     *     is none
+     * The reply to an IKE_AUTH request.
+     * @param responderSpi zero if authentication failed
+     * @param initiatorSelectors the part of the proposed selectors that the CHILD_SA covers; empty if no CHILD_SA was created
      */
     record AuthReply(
             long initiatorSpi,
@@ -56,21 +57,26 @@ public sealed interface IkePacket {
             implements IkePacket {}
 
     /**
-     * Asks for the second child, or for its successor; or answers.
-     *
-     * @param selectors as the sender has them; null in a refusal
+     * A CREATE_CHILD_SA request or reply, which creates the transit CHILD_SA or rekeys a CHILD_SA.
+     * @param selectors the traffic selectors from the sender's point of view; null in a rejection
      */
     record CreateChild(long spi, @Nullable Selectors selectors, boolean answer)
             implements IkePacket {}
 
-    /** Dead peer detection. */
+    /**
+     * An IKE dead peer detection (DPD) request or reply.
+     */
     record Alive(long spi, boolean answer) implements IkePacket {}
 
-    /** Whether anybody is there; the answer says so, and no more. */
+    /**
+     * An IKE probe or its reply. The reply shows only that an IKE daemon is listening.
+     */
     record Knocking(boolean answer) implements IkePacket {}
 
     record Delete(long spi) implements IkePacket {}
 
-    /** A packet of the overlay, encrypted. */
+    /**
+     * An ESP packet that contains one encrypted overlay packet.
+     */
     record Esp(long spi, OverlayPacket inner) implements IkePacket {}
 }

@@ -6,23 +6,32 @@ import io.selvedge.model.IpAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A packet of the overlay.
- *
- * @param bytes its length
- * @param content null when only its way is of interest
+ * A simulated packet in the overlay network, before ESP encapsulation.
+ * @param bytes the packet size in bytes
+ * @param content the payload, or null if only the packet's route matters
  */
 public record OverlayPacket(
         IpAddress source, IpAddress destination, Kind kind, int bytes, @Nullable Object content) {
 
-    /** What the routes and filters see of it. */
+    /**
+     * The type of an overlay packet, as far as routes and filters distinguish it.
+     */
     public enum Kind {
-        /** Between pods. */
+        /**
+         * Traffic between two pods.
+         */
         POD,
-        /** Gossip, between fabric addresses. */
+        /**
+         * Gossip traffic between two fabric addresses.
+         */
         CONTROL,
-        /** An ICMP echo to a fabric address, and its answer. */
+        /**
+         * An ICMP echo request or reply between two fabric addresses.
+         */
         ECHO,
-        /** An echo that may only take the direct tunnel. */
+        /**
+         * An ICMP echo request or reply that may use only the direct tunnel.
+         */
         DIRECT_ECHO
     }
 }

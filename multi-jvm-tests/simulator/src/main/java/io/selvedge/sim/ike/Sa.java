@@ -11,7 +11,9 @@ import java.util.Collections;
 import java.util.SortedSet;
 import org.jspecify.annotations.Nullable;
 
-/** One end of an IKE association with its child. The other end may know nothing of it any more. */
+/**
+ * One end of a simulated IKE SA, including its CHILD_SAs. The peer may already have lost its own end.
+ */
 public final class Sa {
     final long id;
     final long spi;
@@ -22,17 +24,21 @@ public final class Sa {
     long peerSpi;
     boolean established;
 
-    /** The number of its child, which grows with every one that is installed. */
+    /**
+     * The ID of the primary CHILD_SA. Newer CHILD_SAs have higher IDs.
+     */
     long child;
 
     SortedSet<Cidr> localSelectors = Collections.emptySortedSet();
     SortedSet<Cidr> remoteSelectors = Collections.emptySortedSet();
 
-    /** The second child; null while there is none. */
+    /**
+     * The traffic selectors of the transit CHILD_SA, or null if there is none.
+     */
     @Nullable Selectors transit;
 
     /**
-     * Whether the next listing comes when a rekeying has taken one child and not shown the next.
+     * Whether the next SA listing falls into a rekey, when the old CHILD_SA is gone and the new one is not listed yet.
      */
     boolean betweenChildren;
 
@@ -43,7 +49,9 @@ public final class Sa {
     long packetsIn;
     long packetsOut;
 
-    /** What waits for an answer, how often it was sent, and over which exchange. */
+    /**
+     * The IKE request that is waiting for a reply, or null. The next two fields count its transmissions and identify its exchange.
+     */
     @Nullable IkePacket pending;
 
     int tries;
@@ -65,17 +73,23 @@ public final class Sa {
         this.remote = remote;
     }
 
-    /** Whether packets can be sent and received. */
+    /**
+     * Returns whether the IKE SA is established and has a CHILD_SA, so that it can send and receive packets.
+     */
     public boolean carries() {
         return established && !localSelectors.isEmpty() && !remoteSelectors.isEmpty();
     }
 
-    /** Whether the peer began it, and may not have the answer yet by which it will stand there. */
+    /**
+     * Returns whether this end responded to the peer so recently that the reply, which installs the SA at the peer, may still be in flight.
+     */
     public boolean isAnswered(long now, long oneWayMillis) {
         return !initiator && now - Math.max(establishedAt, widenedAt) <= oneWayMillis;
     }
 
-    /** Of its first child. */
+    /**
+     * Returns the traffic selectors of the primary CHILD_SA.
+     */
     Selectors selectors() {
         return new Selectors(localSelectors, remoteSelectors);
     }
@@ -85,8 +99,7 @@ public final class Sa {
     }
 
     /**
-     * How good a claim it has to a packet that goes out: longer prefixes first, then the newer
-     * child; negative for none.
+     * Returns the priority of this SA for an outgoing packet. Longer prefixes rank first, then newer CHILD_SAs. The result is negative if no CHILD_SA matches.
      */
     long claim(IpAddress source, IpAddress destination) {
         long first = claim(localSelectors, remoteSelectors, child, source, destination);
@@ -113,12 +126,16 @@ public final class Sa {
         return !established || here < 0 || there < 0 ? -1 : ((long) (here + there) << 32) + number;
     }
 
-    /** Whether a child's selectors fit a packet that comes in. */
+    /**
+     * Returns whether the traffic selectors of any CHILD_SA match an incoming packet.
+     */
     boolean gives(IpAddress source, IpAddress destination) {
         return claim(/* source= */ destination, /* destination= */ source) >= 0;
     }
 
-    /** Whether packets between these are the first child's, whose counters are told. */
+    /**
+     * Returns whether packets between two addresses belong to the primary CHILD_SA, which is the only one whose counters are reported.
+     */
     boolean counts(IpAddress here, IpAddress there) {
         return longest(localSelectors, here) >= 0 && longest(remoteSelectors, there) >= 0;
     }

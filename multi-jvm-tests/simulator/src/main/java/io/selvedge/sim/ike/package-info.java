@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The twin of the IKE daemons and their tunnels, negotiating over a simulated underlay. {@link
- * io.selvedge.sim.ike.IkeBackend} is what a node sees of it.
+ * Simulated IKE daemons and their tunnels, which negotiate over the simulated underlay network. A node agent uses them through {@link io.selvedge.sim.ike.IkeBackend}.
  */
 @NullMarked
 package io.selvedge.sim.ike;

@@ -4,9 +4,13 @@ package io.selvedge.sim.net;
 
 import java.util.SplittableRandom;
 
-/** One direction between two nodes, with random numbers of its own. */
+/**
+ * A simulated one-way network link between two nodes. Each link has its own random number generator.
+ */
 final class Link {
-    /** A datagram that would wait longer than this in a queue is lost. */
+    /**
+     * The maximum queueing delay on a link with a bandwidth limit. A datagram that would wait longer is dropped.
+     */
     private static final long QUEUE_MILLIS = 500;
 
     private final SplittableRandom random;
@@ -29,7 +33,9 @@ final class Link {
         return faults.corrupt() > 0 && random.nextDouble() < faults.corrupt();
     }
 
-    /** How long a datagram takes; negative when the queue is full. */
+    /**
+     * Returns the delivery delay of a datagram in milliseconds, or a negative value if the link's queue is full.
+     */
     long transit(LinkFaults faults, int bytes, long now) {
         long delay = faults.delayMillis();
         if (faults.jitterMillis() > 0) {

@@ -3,12 +3,11 @@
 package io.selvedge.sim.net;
 
 /**
- * How bad a link is, for each datagram that takes it. Rates are of one.
- *
- * @param delayMillis what a datagram takes at least
- * @param jitterMillis and up to this much more
- * @param late how many take a second or more besides, and so arrive out of order
- * @param bytesPerSecond zero: no limit
+ * The impairments that a simulated link applies to each datagram. Rates are probabilities from 0 to 1.
+ * @param delayMillis the minimum one-way delay
+ * @param jitterMillis the maximum random delay added to the minimum
+ * @param late the rate of datagrams that are delayed by another 1 to 5 seconds and so arrive out of order
+ * @param bytesPerSecond the bandwidth limit, or zero for no limit
  */
 public record LinkFaults(
         double loss,
@@ -18,10 +17,14 @@ public record LinkFaults(
         double late,
         double corrupt,
         int bytesPerSecond) {
-    /** A link without faults. */
+    /**
+     * The settings of a healthy link, with a short delay and no faults.
+     */
     public static final LinkFaults NONE = new LinkFaults(0, 5, 5, 0, 0, 0, 0);
 
-    /** The same link, losing so much and doing nothing else wrong. */
+    /**
+     * Returns link settings with the same delay and jitter, the given loss rate, and no other faults.
+     */
     public LinkFaults onlyLosing(double rate) {
         return new LinkFaults(rate, delayMillis, jitterMillis, 0, 0, 0, 0);
     }

@@ -11,8 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A NAT before a site (RFC 4787): one mapping for each inner address and port, whoever it speaks
- * to, unless it is symmetric; forgotten when idle, or when the box is switched off and on.
+ * A simulated NAT gateway in front of a site (RFC 4787). It has one mapping per internal address and port, or one per destination if it is symmetric. Mappings are lost when they time out or when the gateway restarts.
  */
 final class NatBox {
     private static final int FIRST_PORT = 20_000;
@@ -26,7 +25,8 @@ final class NatBox {
     private int nextPort = FIRST_PORT;
 
     /**
-     * @param strict lets in only whom an inside spot has sent something
+     * Creates a NAT gateway with the given public address.
+     * @param strict whether inbound packets are accepted only from endpoints that the internal endpoint has contacted
      */
     NatBox(IpAddress outside, long timeoutMillis, boolean strict, boolean symmetric) {
         this.symmetric = symmetric;
@@ -47,7 +47,9 @@ final class NatBox {
         }
     }
 
-    /** What a packet from inside looks like to the world. */
+    /**
+     * Returns the public source endpoint of an outgoing packet, and creates or refreshes its NAT mapping.
+     */
     UdpEndpoint translate(UdpEndpoint inside, UdpEndpoint to, long now) {
         var mapping = byInside.get(key(inside, to));
         if (mapping == null || now - mapping.usedAt > timeoutMillis) {
@@ -63,7 +65,9 @@ final class NatBox {
         return new UdpEndpoint(outside, mapping.port);
     }
 
-    /** What a packet from inside would look like; remembers nothing. */
+    /**
+     * Returns the public source endpoint that an outgoing packet would get, without changing any NAT mapping.
+     */
     UdpEndpoint seen(UdpEndpoint inside, UdpEndpoint to, long now) {
         var mapping = byInside.get(key(inside, to));
         if (mapping == null || now - mapping.usedAt > timeoutMillis) {
@@ -72,7 +76,9 @@ final class NatBox {
         return new UdpEndpoint(outside, mapping.port);
     }
 
-    /** The inner spot that a packet from the world is for; null when it is dropped. */
+    /**
+     * Returns the internal endpoint to which an incoming packet is forwarded, or null if the NAT drops the packet.
+     */
     @Nullable UdpEndpoint admit(int port, UdpEndpoint from, long now) {
         var mapping = byPort.get(port);
         if (mapping == null || now - mapping.usedAt > timeoutMillis) {

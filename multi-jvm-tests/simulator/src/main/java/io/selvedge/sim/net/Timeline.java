@@ -5,8 +5,7 @@ package io.selvedge.sim.net;
 import java.util.PriorityQueue;
 
 /**
- * Virtual time: events in the order of their time, and of their making where times are equal. All
- * that happens in a world happens in its one thread, one event after another.
+ * The simulator's virtual clock and event queue. Events run one at a time on a single thread, ordered by their time and then by the order in which they were scheduled. Not thread-safe.
  */
 public final class Timeline {
     private final PriorityQueue<Event> queue = new PriorityQueue<>();
@@ -21,25 +20,37 @@ public final class Timeline {
         }
     }
 
-    /** Milliseconds since the world began. */
+    /**
+     * Returns the virtual time in milliseconds since the simulation started.
+     */
     public long now() {
         return now;
     }
 
-    /** Events so far. */
+    /**
+     * Returns the number of events that have run so far.
+     */
     public long happened() {
         return made - queue.size();
     }
 
+/**
+     * Schedules an action at a virtual time in milliseconds. A time in the past means now.
+     */
     public void at(long millis, Runnable what) {
         queue.add(new Event(Math.max(millis, now), made++, what));
     }
 
+/**
+     * Schedules an action after a delay in virtual milliseconds.
+     */
     public void after(long millis, Runnable what) {
         at(now + millis, what);
     }
 
-    /** Lets the next event happen, if it does not lie beyond {@code limit}; false when none did. */
+    /**
+     * Runs the next event if it is due at or before {@code limit}. Otherwise advances the clock to {@code limit} and returns false.
+     */
     public boolean step(long limit) {
         var next = queue.peek();
         if (next == null || next.at() > limit) {

@@ -4,7 +4,9 @@ package io.selvedge.sim.net;
 
 import io.selvedge.model.IpAddress;
 
-/** An address and a UDP port. */
+/**
+ * An IP address and UDP port in the simulated network.
+ */
 public record UdpEndpoint(IpAddress address, int port) {
     @Override
     public String toString() {

@@ -9,9 +9,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network below the fabric: sites with their LANs, NATs before some of them, and links between
- * nodes that lose, delay, duplicate, reorder, limit and are cut. What a datagram carries is not its
- * affair.
+ * The simulated physical network below the fabric. It consists of sites with LANs, optional NAT gateways, and links between nodes. Links can drop, delay, duplicate, reorder and rate-limit datagrams, and can be cut. Payloads are opaque.
  */
 public final class Underlay {
     private final Timeline timeline;
@@ -25,13 +23,17 @@ public final class Underlay {
     private LinkFaults faults = LinkFaults.NONE;
     private Receiver receiver = (_, _, _, _, _) -> {};
 
-    /** Told what arrives. */
+    /**
+     * Receives the datagrams that the simulated network delivers to nodes.
+     */
     @FunctionalInterface
     public interface Receiver {
         void arrive(int node, int port, UdpEndpoint from, Object what, boolean corrupt);
     }
 
-    /** Where a node is. */
+    /**
+     * The site and current underlay address of a simulated node.
+     */
     private static final class Place {
         private final int site;
         private IpAddress address;
@@ -43,7 +45,9 @@ public final class Underlay {
         }
     }
 
-    /** Where a datagram comes out, and from where it seems to come. */
+    /**
+     * The node and port at which a datagram arrives, and its source endpoint after any NAT translation.
+     */
     public record Way(int node, int port, UdpEndpoint seenFrom) {}
 
     public Underlay(Timeline timeline, long seed, int nodes) {
@@ -58,24 +62,33 @@ public final class Underlay {
         receiver = wanted;
     }
 
-    /** How bad all links are from now on. */
+    /**
+     * Sets the impairments of all links from now on.
+     */
     public void faults(LinkFaults wanted) {
         faults = wanted;
     }
 
+/**
+     * Puts a site behind a NAT gateway. Call this method before attaching nodes to the site.
+     */
     public void nat(int site, long timeoutMillis, boolean strict, boolean symmetric) {
         var outside = IpAddress.parse("198.51.100." + (site + 1));
         nats.put(site, new NatBox(outside, timeoutMillis, strict, symmetric));
         natSites.put(outside, site);
     }
 
-    /** Puts a node on the LAN of a site. */
+    /**
+     * Attaches a node to the LAN of a site and assigns it an address.
+     */
     public void place(int node, int site) {
         places[node] = new Place(site, address(node, site, 0));
         byAddress.put(places[node].address, node);
     }
 
-    /** The node gets another address on its LAN. */
+    /**
+     * Assigns a node a different address on its LAN.
+     */
     public void move(int node) {
         var place = places[node];
         byAddress.remove(place.address);
@@ -100,11 +113,16 @@ public final class Underlay {
         return nats.containsKey(places[node].site);
     }
 
-    /** Cuts are counted: after as many mends, it carries again. */
+    /**
+     * Cuts the link from one node to another. Cuts are counted, so the link works again only after it has been restored the same number of times.
+     */
     public void cut(int from, int to) {
         link(from, to).cuts++;
     }
 
+/**
+     * Undoes one cut of the link from one node to another.
+     */
     public void mend(int from, int to) {
         var link = link(from, to);
         link.cuts = Math.max(0, link.cuts - 1);
@@ -122,6 +140,9 @@ public final class Underlay {
         return link(from, to).cuts > 0;
     }
 
+/**
+     * Clears all mappings of a site's NAT gateway, if the site has one.
+     */
     public void natForgets(int site) {
         var nat = nats.get(site);
         if (nat != null) {
@@ -129,7 +150,9 @@ public final class Underlay {
         }
     }
 
-    /** Sends from a node's address as it is now. */
+    /**
+     * Sends a datagram from the node's current underlay address, subject to NAT and link faults.
+     */
     public void send(int node, int port, UdpEndpoint to, int bytes, Object what) {
         var way = way(node, port, to, true);
         if (way == null) {
@@ -156,7 +179,9 @@ public final class Underlay {
                 () -> receiver.arrive(way.node(), way.port(), way.seenFrom(), what, corrupt));
     }
 
-    /** Tells the LAN of a node; each that hears it may lose it. */
+    /**
+     * Sends a datagram to all other nodes on the sender's LAN. Each copy can be lost independently.
+     */
     public void multicast(int node, int port, int bytes, Object what) {
         for (int other = 0; other < nodes; other++) {
             if (other != node && places[other].site == places[node].site) {
@@ -166,9 +191,8 @@ public final class Underlay {
     }
 
     /**
-     * The way of a datagram if no fault befalls it; null when there is none.
-     *
-     * @param sent whether it is more than thought of, and so keeps its NAT open
+     * Returns where a datagram would arrive now if no random fault affected it, or null if it has no route or the link is cut.
+     * @param sent whether the datagram is really sent, which refreshes the sender's NAT mapping
      */
     public @Nullable Way wayNow(int node, int port, UdpEndpoint to, boolean sent) {
         var way = way(node, port, to, sent);

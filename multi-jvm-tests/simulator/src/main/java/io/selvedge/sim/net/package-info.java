@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What a simulated world is made of below the fabric: virtual time, links, NATs and LANs. Nothing
- * here knows what datagrams carry.
+ * The simulated network below the fabric: virtual time, links, NATs and LANs. This package treats datagram payloads as opaque.
  */
 @NullMarked
 package io.selvedge.sim.net;

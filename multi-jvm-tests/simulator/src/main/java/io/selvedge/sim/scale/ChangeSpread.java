@@ -8,7 +8,9 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 
-/** How one change reaches those that are to keep it: when each of them held it first. */
+/**
+ * Tracks the propagation of one changed record by noting when each subscribed node first stores it.
+ */
 final class ChangeSpread {
     private final long published;
     private final BitSet missing = new BitSet();
@@ -36,12 +38,16 @@ final class ChangeSpread {
         return missing.isEmpty();
     }
 
-    /** Until each keeper held it, in milliseconds, but for those that still do not. */
+    /**
+     * Returns the propagation delay in milliseconds for each subscriber that has received the change.
+     */
     List<Long> arrivals() {
         return Collections.unmodifiableList(arrivals);
     }
 
-    /** Until the last keeper held it; while one does not, the time waited so far. */
+    /**
+     * Returns the time in milliseconds until the last subscriber stored the change, or the time elapsed so far if some still lack it.
+     */
     long millis(long now) {
         return isComplete() ? arrivals.getLast() : now - published;
     }

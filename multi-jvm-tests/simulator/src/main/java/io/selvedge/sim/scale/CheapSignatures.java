@@ -12,8 +12,7 @@ import io.selvedge.wire.RecordCodec;
 import java.util.zip.CRC32C;
 
 /**
- * Seals as long as a signature and far cheaper: a checksum over key and body. Anybody could make
- * one, so it is for measuring alone; that it is looked at on every arrival is as in production.
+ * Creates fake record signatures for scale measurements: a checksum over key and body, padded to the size of a real signature. They are fast but can be forged. As in production, every received record is verified.
  */
 final class CheapSignatures {
     private CheapSignatures() {}
@@ -31,7 +30,9 @@ final class CheapSignatures {
         return record.signature().equals(over(record.header().writer(), record.body()));
     }
 
-    /** The same record, sharing nothing with it. */
+    /**
+     * Returns a deep copy of a record that shares no memory with the original.
+     */
     static SignedRecord copy(SignedRecord record) {
         try {
             return SignedRecord.parse(record.bytes());

@@ -7,11 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What an edge keeps on the heap, by measure: edges of one Community that share nothing are built
- * and let gossip, and what is in use before and after is told apart by collecting all garbage.
+ * Measures the heap usage of one edge node. It builds edges of one Community that share no objects, lets them gossip, and compares the used heap before and after, each time following a full garbage collection.
  */
 final class HeapCost {
-    /** Until the edges have heard of each other. */
+    /**
+     * The virtual minutes of gossip before the heap is measured, enough for the edges to learn about each other.
+     */
     private static final int MINUTES = 3;
 
     private static final int EDGES_MAX = 100;
@@ -19,7 +20,9 @@ final class HeapCost {
 
     private HeapCost() {}
 
-    /** Nodes whose gossip has gone on for a while, and what each believes. */
+    /**
+     * A group of simulated nodes that have gossiped for a while, together with the view of each node.
+     */
     private record Woven(ScaleWorld world, List<View> views) {
         static Woven of(Layout layout, RecordCorpus archive, List<Integer> nodes) {
             var world = new ScaleWorld(layout, archive, nodes, false);
@@ -31,7 +34,9 @@ final class HeapCost {
         }
     }
 
-    /** Records, view and gossip of an edge, in bytes. */
+    /**
+     * Returns the heap bytes that one edge uses for its records, view and gossip state.
+     */
     static long bytesPerNode(Layout layout, RecordCorpus archive) {
         var members = layout.members(0);
         boolean naive = layout.settings().naive();
@@ -41,7 +46,7 @@ final class HeapCost {
         var woven = Woven.of(layout, archive, nodes);
         long with = used();
         if (woven.views().size() != edges) {
-            throw new AssertionError("the nodes are alive until here");
+            throw new AssertionError("the simulated nodes must stay referenced until the heap has been measured");
         }
         return Math.max(0, with - before) / edges;
     }

@@ -17,18 +17,21 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * A fabric drawn from a seed: where each node stands, in which Community it is, and whom it
- * reaches. Node {@value #CONNECTOR} is the connector; all others are edges. Immutable.
+ * The topology of a simulated fabric, generated from a seed: the site, Community and neighbors of each node. Node {@value #CONNECTOR} is the connector, and all other nodes are edges. Immutable.
  */
 final class Layout {
     static final int CONNECTOR = 0;
 
     private static final String CLUSTER = "fabric";
 
-    /** The control backbone: links of a site to other sites. */
+    /**
+     * The number of gossip backbone links that each site opens to other sites.
+     */
     private static final int LINKS_PER_SITE = 2;
 
-    /** Whom a node of the naive design knows. */
+    /**
+     * The average number of random neighbors per node in the naive design.
+     */
     private static final int NAIVE_NEIGHBOURS = 16;
 
     private final ScaleSettings settings;
@@ -84,7 +87,9 @@ final class Layout {
         return ownScopes.get(node);
     }
 
-    /** The site of an edge, by number; the connector stands on none of them. */
+    /**
+     * Returns the site number of an edge, or -1 for the connector.
+     */
     int site(int node) {
         return node == CONNECTOR ? -1 : (node - 1) % settings.sites();
     }
@@ -105,19 +110,25 @@ final class Layout {
         return communities.get(community);
     }
 
-    /** The other edges of a node's site. */
+    /**
+     * Returns the other edges at the same site as a node.
+     */
     List<Integer> mates(int node) {
         return node == CONNECTOR
                 ? List.of()
                 : sites.get(site(node)).stream().filter(mate -> mate != node).toList();
     }
 
-    /** The edges of other sites that a node holds a tunnel with for gossip alone. */
+    /**
+     * Returns the edges at other sites to which a node has a backbone tunnel, which is used only for gossip.
+     */
     Iterable<Integer> backbone(int node) {
         return backbone.get(node);
     }
 
-    /** Whom a node holds a tunnel with; random others, in the naive design. */
+    /**
+     * Returns the nodes to which a node has tunnels. In the naive design they are chosen at random.
+     */
     SortedSet<Integer> neighbours(int node) {
         if (settings.naive()) {
             return new TreeSet<>(naive.get(node));
@@ -134,7 +145,9 @@ final class Layout {
         return all;
     }
 
-    /** Neighbours, and who is heard on the LAN. */
+    /**
+     * Returns a node's tunnel neighbors and the other edges on its LAN.
+     */
     private SortedSet<Integer> known(int node) {
         var all = neighbours(node);
         all.addAll(mates(node));
@@ -149,7 +162,9 @@ final class Layout {
         return settings.naive() || node == CONNECTOR;
     }
 
-    /** What a node keeps, as its own grant and Community would have it. */
+    /**
+     * Returns the scopes that a node replicates, as they would follow from its grant and its Community.
+     */
     Subscriptions subscriptions(int node) {
         if (keepsAll(node)) {
             return Subscriptions.ALL;
@@ -163,7 +178,9 @@ final class Layout {
         return Subscriptions.of(scopes);
     }
 
-    /** Those that keep what an edge says of itself. */
+    /**
+     * Returns the nodes that replicate the records that an edge publishes about itself.
+     */
     List<Integer> keepersOf(int edge) {
         if (settings.naive()) {
             return IntStream.range(0, nodes()).boxed().toList();

@@ -5,7 +5,9 @@ package io.selvedge.sim.scale;
 import java.io.PrintWriter;
 import java.time.Duration;
 
-/** Tells a person who waits how far a long run has come, at most once a second. */
+/**
+ * Prints the progress of a long simulation. Within a phase it updates at most once per second on a terminal, and every ten seconds otherwise.
+ */
 public final class Meter {
     private static final long EVERY_NANOS = Duration.ofSeconds(1).toNanos();
     private static final long PLAIN_EVERY_NANOS = Duration.ofSeconds(10).toNanos();
@@ -17,21 +19,25 @@ public final class Meter {
     private int width;
 
     /**
-     * @param rewrites whether the output is a terminal, on which one line is written again and
-     *     again
+     * Creates a progress meter.
+     * @param rewrites whether the output is a terminal, on which a single line is overwritten
      */
     public Meter(PrintWriter out, boolean rewrites) {
         this.out = out;
         this.rewrites = rewrites;
     }
 
-    /** A new phase. */
+    /**
+     * Prints the start of a new phase immediately.
+     */
     void begin(String what) {
         said = System.nanoTime();
         write(what);
     }
 
-    /** The phase goes on. */
+    /**
+     * Prints progress within the current phase, unless the previous line was printed too recently.
+     */
     void at(String what) {
         long now = System.nanoTime();
         if (now - said >= (rewrites ? EVERY_NANOS : PLAIN_EVERY_NANOS)) {
@@ -40,7 +46,9 @@ public final class Meter {
         }
     }
 
-    /** Leaves the line. */
+    /**
+     * Clears the progress line on a terminal.
+     */
     void end() {
         if (rewrites) {
             out.print("\r" + " ".repeat(width) + "\r");

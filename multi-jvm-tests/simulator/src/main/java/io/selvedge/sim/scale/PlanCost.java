@@ -19,11 +19,10 @@ import java.util.Map;
 import java.util.function.IntFunction;
 
 /**
- * What planning costs an edge, in milliseconds of this machine, once the compiler has warmed up.
- *
- * @param viewMillis to tell what is believed of all it holds
- * @param fullMillis to plan from that
- * @param incrementalMillis to believe and plan anew after a peer's endpoint has changed
+ * The time that an edge needs to compute its plan, in real milliseconds on this host after JIT warm-up.
+ * @param viewMillis the time to derive the view from all stored records
+ * @param fullMillis the time to compute a full plan from that view
+ * @param incrementalMillis the time to update the view and the plan after a peer's endpoint has changed
  */
 record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) {
     private static final HostConfig DEFAULTS =
@@ -49,7 +48,7 @@ record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) 
         var statements = statements(archive.within(layout.subscriptions(edge)));
         var view = View.of(statements, archive.root());
         if (view.grant(self) == null || view.endpoint(layout.subject(peer)) == null) {
-            throw new IllegalStateException("an edge does not believe what it holds");
+            throw new IllegalStateException("the edge's view lacks its own grant or its peer's endpoint, although" + " both records are stored");
         }
         var scope = layout.ownScope(peer);
         var said = statements.stream().filter(each -> each.header().scope().equals(scope)).toList();
@@ -71,7 +70,9 @@ record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) 
                 medianMillis(round -> standing.change(changes.get(round % 2))));
     }
 
-    /** A node's view and plan, carried from change to change. */
+    /**
+     * A node's view and planner, retained between changes so that incremental planning can be measured.
+     */
     private static final class Standing {
         private final IncrementalPlanner plan;
         private View view;
@@ -92,7 +93,9 @@ record PlanCost(double viewMillis, double fullMillis, double incrementalMillis) 
         return records.stream().flatMap(record -> record.statement().stream()).toList();
     }
 
-    /** The work's results are summed up, so that none of it can be left out. */
+    /**
+     * Returns the median run time of a task in milliseconds, after warm-up. The task's results are consumed so that the JIT compiler cannot eliminate it.
+     */
     private static double medianMillis(IntFunction<Object> work) {
         long sum = 0;
         for (int round = 0; round < WARM_UP; round++) {

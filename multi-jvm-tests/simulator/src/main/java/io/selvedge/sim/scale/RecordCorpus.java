@@ -30,7 +30,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** All records of a fabric, each once, as its authority, its connector and its edges wrote them. */
+/**
+ * Generates and stores one copy of every record of a simulated fabric, as its authority, connector and edges would write them.
+ */
 final class RecordCorpus {
     private static final Cidr FABRIC = Cidr.parse("172.20.0.0/16");
     private static final Cidr PODS = Cidr.parse("10.0.0.0/9");
@@ -39,7 +41,9 @@ final class RecordCorpus {
     private static final Cidr PRIVATE = Cidr.parse("192.168.0.0/16");
     private static final int PODS_PER_NODE = 256;
 
-    /** One site in so many is reachable by anybody; the others are behind NAT. */
+    /**
+     * One in this many sites has public addresses. The other sites are behind NAT.
+     */
     private static final int PUBLIC_EVERY = 4;
 
     private final Layout layout;
@@ -82,7 +86,9 @@ final class RecordCorpus {
         }
     }
 
-    /** The key by which all of this is believed. */
+    /**
+     * Returns the root key from which trust in all generated records derives.
+     */
     RecordKey root() {
         return root;
     }
@@ -91,7 +97,9 @@ final class RecordCorpus {
         return keys.get(node);
     }
 
-    /** Everything that lies in the scopes. */
+    /**
+     * Returns all generated records in the subscribed scopes.
+     */
     List<SignedRecord> within(Subscriptions subscriptions) {
         var within = new ArrayList<SignedRecord>();
         Collection<Scope> scopes = subscriptions.all() ? records.keySet() : subscriptions.scopes();
@@ -99,7 +107,9 @@ final class RecordCorpus {
         return within;
     }
 
-    /** A record that somebody has, by the hash of its body. */
+    /**
+     * Returns the record with the given body hash, or null if it is unknown.
+     */
     @Nullable SignedRecord read(Bytes hash) {
         return bodies.get(hash);
     }
@@ -108,20 +118,26 @@ final class RecordCorpus {
         bodies.putIfAbsent(record.hash(), record);
     }
 
-    /** What nodes take in of a writer. */
+    /**
+     * Returns the storage quota that nodes apply to the records of a writer.
+     */
     Quota quota(RecordKey writer) {
         return writer.equals(authority) || writer.equals(root)
                 ? Quota.AUTHORITY
                 : writer.equals(keys.getFirst()) ? Quota.ofHub(keys.size()) : Quota.NODE;
     }
 
-    /** An edge's grant and a newly written endpoint of it: what it tells its LAN. */
+    /**
+     * Returns the records that an edge announces on its LAN: its grant and the given endpoint record.
+     */
     List<SignedRecord> announcement(int edge, SignedRecord endpoint) {
         var scope = layout.ownScope(edge);
         return List.of(records.getOrDefault(scope, List.of()).getFirst(), endpoint);
     }
 
-    /** What a node says of where its IKE daemon listens, the n-th time. */
+    /**
+     * Creates the given version of a node's endpoint record, which lists the addresses of its IKE daemon.
+     */
     SignedRecord endpoint(int node, long version) {
         var addresses = List.of(underlay(node), PRIVATE.address(256 + (node + version) % 50_000));
         var subject = layout.subject(node);
@@ -133,7 +149,9 @@ final class RecordCorpus {
                 new Payload.Endpoint(addresses, 500, "userspace", version));
     }
 
-    /** The authority's word that nobody may trust some key again, of a node long gone. */
+    /**
+     * Creates a record in which the authority revokes a random key, as if a node had been removed.
+     */
     SignedRecord revocation() {
         var gone = key();
         return write(
@@ -190,7 +208,9 @@ final class RecordCorpus {
         return PUBLIC.address(1 + node);
     }
 
-    /** The authority publishes, and lists in a roster what it has published. */
+    /**
+     * Adds a record signed by the authority, together with a roster that lists the record.
+     */
     private void publish(Subject subject, Scope scope, Payload payload) {
         file(published(subject, scope, payload));
         var live = List.of(Rosters.hash(payload.type(), subject));
@@ -222,7 +242,9 @@ final class RecordCorpus {
         return new RecordKey(bytes(32));
     }
 
-    /** As long as a P-256 SubjectPublicKeyInfo. */
+    /**
+     * Generates a random IKE key with the size of a P-256 SubjectPublicKeyInfo.
+     */
     private IkeKey ikeKey() {
         return new IkeKey(bytes(91));
     }

@@ -5,10 +5,9 @@ package io.selvedge.sim.scale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was measured.
- *
- * @param heapBytesPerNode records, view and gossip of an edge that shares nothing with others
- * @param heal null when the fabric was not split
+ * The results of one scale simulation.
+ * @param heapBytesPerNode the heap that one edge uses for records, view and gossip state when it shares no objects with other nodes
+ * @param heal the recovery from the partition, or null if the fabric was not partitioned
  */
 record ScaleFigures(
         ScaleSettings settings,
@@ -21,13 +20,12 @@ record ScaleFigures(
         Cost cost) {
 
     /**
-     * Changes and how they spread.
-     *
-     * @param complete until the last that keeps it held a change, over the changes
-     * @param arrival until one that keeps it held a change, over changes and nodes
-     * @param incomplete the changes that somebody still lacked when the wait was over
-     * @param keepers who is to hold a change, on average
-     * @param bytesPerChange what all nodes together sent and received because of one
+     * Propagation statistics for a series of changes.
+     * @param incomplete the number of changes that had not reached all subscribers when the wait timed out
+     * @param keepers the average number of nodes that must receive a change
+     * @param complete the time until the last subscriber stored a change, over all changes
+     * @param arrival the time until a subscriber stored a change, over all changes and subscribers
+     * @param bytesPerChange the bytes that all nodes together sent and received because of one change
      */
     record Spreads(
             int changes,
@@ -37,15 +35,20 @@ record ScaleFigures(
             Quantiles arrival,
             double bytesPerChange) {}
 
-    /** Bytes a second, sent and received, when nothing changes. */
+    /**
+     * The gossip traffic of an idle fabric, in bytes sent and received per node and second.
+     */
     record Idle(double mean, double p99, double connector, double lan) {}
 
     /**
-     * @param changes made in the two halves while they were apart
-     * @param isEqual whether equal records were reached at all
+     * The recovery of a simulated fabric after a network partition has ended.
+     * @param changes the number of changes made in the two halves during the partition
+     * @param isEqual whether the records converged before the timeout
      */
     record Heal(double seconds, int changes, boolean isEqual) {}
 
-    /** What the measuring itself took. */
+    /**
+     * The time and memory that the simulation itself used, and the amount of activity that it simulated.
+     */
     record Cost(double wallSeconds, long peakHeapBytes, long virtualSeconds, long datagrams) {}
 }

@@ -7,7 +7,9 @@ import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** The figures of one measurement, for a person and for a program. */
+/**
+ * Formats the results of a scale simulation as a text table or as a JSON document.
+ */
 public final class ScaleReport {
     private final ScaleFigures figures;
 
@@ -15,7 +17,9 @@ public final class ScaleReport {
         this.figures = figures;
     }
 
-    /** Whether every change reached all it had to, and a split fabric became one again. */
+    /**
+     * Returns whether every change reached all its subscribers and, after a partition, the records converged again.
+     */
     public boolean isComplete() {
         var heal = figures.heal();
         return figures.inScope().incomplete() == 0
@@ -23,6 +27,9 @@ public final class ScaleReport {
                 && (heal == null || heal.isEqual());
     }
 
+/**
+     * Returns the results as a human-readable table.
+     */
     public String table() {
         var settings = figures.settings();
         var idle = figures.idle();
@@ -31,54 +38,52 @@ public final class ScaleReport {
         var text = new StringBuilder();
         line(
                 text,
-                "%,d nodes on %,d sites, Communities of %d, %s %% loss, seed %d%s"
+                "%,d nodes at %,d sites, %d members per Community, %s%% loss, seed %d%s"
                         .formatted(
                                 settings.nodes(),
                                 settings.sites(),
                                 settings.community(),
                                 trimmed(settings.loss() * 100),
                                 settings.seed(),
-                                settings.naive() ? ", the naive design" : ""));
+                                settings.naive() ? ", naive design" : ""));
         line(text, "");
         line(
                 text,
-                "%-28s %9s %9s %9s".formatted("until all in scope have it", "p50", "p99", "max"));
-        row(text, "a changed endpoint", figures.inScope());
-        row(text, "a revocation, fabric-wide", figures.fabricWide());
+                "%-28s %9s %9s %9s".formatted("time to reach all in scope", "p50", "p99", "max"));
+        row(text, "endpoint change", figures.inScope());
+        row(text, "revocation (fabric-wide)", figures.fabricWide());
         line(text, "");
         line(
                 text,
-                "%-28s %,.0f B/s a node (p99 %,.0f; of it LAN %,.0f); the connector %,.0f B/s"
-                        .formatted("idle", idle.mean(), idle.p99(), idle.lan(), idle.connector()));
-        change(text, "a changed endpoint", figures.inScope());
-        change(text, "a revocation", figures.fabricWide());
+                "%-28s %,.0f B/s per node (p99 %,.0f; LAN part %,.0f); connector %,.0f B/s"
+                        .formatted("idle traffic", idle.mean(), idle.p99(), idle.lan(), idle.connector()));
+        change(text, "traffic per endpoint change", figures.inScope());
+        change(text, "traffic per revocation", figures.fabricWide());
         line(
                 text,
-                "%-28s full %.2f ms, after one change %.2f ms (the view: %.2f ms)"
+                "%-28s full %.2f ms, incremental %.2f ms (building the view: %.2f ms)"
                         .formatted(
-                                "plan of an edge",
+                                "planning time per edge",
                                 plan.fullMillis(),
                                 plan.incrementalMillis(),
                                 plan.viewMillis()));
-        line(text, "%-28s %s".formatted("heap of an edge", bytes(figures.heapBytesPerNode())));
+        line(text, "%-28s %s".formatted("heap per edge", bytes(figures.heapBytesPerNode())));
         var heal = figures.heal();
         if (heal != null) {
             line(
                     text,
-                    "%-28s equal records %s %.1f s after the heal, of %,d changes meanwhile"
+                    ("%-28s records %s %.1f s after the partition ended (%,d changes" + " during it)")
                             .formatted(
-                                    "split for "
-                                            + trimmed(settings.partition().toSeconds() / 3600.0)
-                                            + " h",
-                                    heal.isEqual() ? "" : "NOT reached",
+                                    "partition of " + trimmed(settings.partition().toSeconds() / 3600.0) + " h",
+                                    heal.isEqual() ? "converged" : "had NOT converged",
                                     heal.seconds(),
                                     heal.changes()));
         }
         line(
                 text,
-                "%-28s %.0f s for %,d s of the fabric, %,d datagrams, at most %s of heap"
+                "%-28s %.0f s for %,d s of virtual time, %,d datagrams, peak heap %s"
                         .formatted(
-                                "this run",
+                                "simulation cost",
                                 cost.wallSeconds(),
                                 cost.virtualSeconds(),
                                 cost.datagrams(),
@@ -90,7 +95,7 @@ public final class ScaleReport {
         var times = spreads.complete();
         line(
                 text,
-                "%-28s %7.2f s %7.2f s %7.2f s  %d times, to %,.0f nodes each%s"
+                "%-28s %7.2f s %7.2f s %7.2f s  %d changes, to %,.0f nodes each%s"
                         .formatted(
                                 what,
                                 times.p50Seconds(),
@@ -106,14 +111,16 @@ public final class ScaleReport {
     private static void change(StringBuilder text, String what, Spreads spreads) {
         line(
                 text,
-                "%-28s %s in all, %,.0f B a node in scope"
+                "%-28s %s in total, %,.0f B per node in scope"
                         .formatted(
                                 what,
                                 bytes(Math.round(spreads.bytesPerChange())),
                                 spreads.bytesPerChange() / spreads.keepers()));
     }
 
-    /** As {@code scale.schema.json} says. */
+    /**
+     * Returns the results as a JSON document that conforms to {@code scale.schema.json}.
+     */
     public Map<String, Object> document() {
         var settings = figures.settings();
         var map = new LinkedHashMap<String, Object>();

@@ -15,7 +15,9 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** One measurement, from drawing the fabric to the figures. */
+/**
+ * Runs one scale simulation, from generating the fabric to collecting the results.
+ */
 public final class ScaleRun {
     private static final int CHANGES = 300;
     private static final int CHANGE_EVERY_MILLIS = 100;
@@ -23,13 +25,17 @@ public final class ScaleRun {
     private static final int REVOCATION_EVERY_MILLIS = 2_000;
     private static final int SPREAD_MAX_SECONDS = 120;
 
-    /** The fabric is at rest when ten seconds cost what the ten before did, within 1 %. */
+    /**
+     * The window for detecting the steady state. The fabric has settled when the traffic of one window is within 1% of the previous window's traffic.
+     */
     private static final int REST_WINDOW_MILLIS = 10_000;
 
     private static final double REST_WITHIN = 0.01;
     private static final int REST_MAX_SECONDS = 600;
 
-    /** In a split fabric an edge of each half changes so often. */
+    /**
+     * The average interval between endpoint changes in each half of a partitioned fabric.
+     */
     private static final int SPLIT_CHANGE_EVERY_MILLIS = 10_000;
 
     private static final int HEAL_LOOK_MILLIS = 100;
@@ -46,13 +52,15 @@ public final class ScaleRun {
     private ScaleRun(ScaleSettings settings, Meter meter) {
         this.settings = settings;
         this.meter = meter;
-        meter.begin("drawing %,d nodes".formatted(settings.nodes()));
+        meter.begin("generating the topology for %,d nodes".formatted(settings.nodes()));
         layout = new Layout(settings);
         archive = new RecordCorpus(layout);
         random = new Random(settings.seed() + 1);
     }
 
-    /** Measures, for a while. */
+    /**
+     * Runs a scale simulation on the calling thread and returns its report. This can take a long time for large fabrics.
+     */
     public static ScaleReport measure(ScaleSettings settings, Meter meter) {
         return new ScaleReport(new ScaleRun(settings, meter).measure());
     }
@@ -60,7 +68,7 @@ public final class ScaleRun {
     private ScaleFigures measure() {
         meter.begin("planning");
         var plan = PlanCost.of(layout, archive);
-        meter.begin("weighing the heap of edges");
+        meter.begin("measuring the heap usage of edges");
         long heap = HeapCost.bytesPerNode(layout, archive);
         meter.begin("building %,d nodes".formatted(settings.nodes()));
         var world = new ScaleWorld(layout, archive);
@@ -81,7 +89,9 @@ public final class ScaleRun {
         return new ScaleFigures(settings, inScope, fabricWide, idle, plan, heap, heal, cost(world));
     }
 
-    /** Until everybody knows its neighbours. */
+    /**
+     * Runs the simulation until the nodes have discovered their neighbors and gossip traffic is steady.
+     */
     private void settle(ScaleWorld world) {
         long before = Long.MAX_VALUE;
         for (int waited = 0; waited < REST_MAX_SECONDS; waited += REST_WINDOW_MILLIS / 1_000) {
@@ -127,7 +137,7 @@ public final class ScaleRun {
         }
         long until = world.now() + SPREAD_MAX_SECONDS * 1_000L;
         while (world.now() < until && !spreads.stream().allMatch(ChangeSpread::isComplete)) {
-            run(world, 1_000, "waiting until all have the " + what);
+            run(world, 1_000, "waiting for the " + what + " to reach all nodes");
         }
         long now = world.now();
         double bytes = world.wan().plus(world.lan()).since(before).total();
@@ -142,7 +152,9 @@ public final class ScaleRun {
                 caused / changes);
     }
 
-    /** Edges of either half change while the fabric is split; then the time to equal records. */
+    /**
+     * Partitions the fabric, changes edges in both halves, and measures how long the records take to converge after the partition ends.
+     */
     private Heal partition(ScaleWorld world) {
         world.cut();
         long end = world.now() + settings.partition().toMillis();
@@ -153,16 +165,16 @@ public final class ScaleRun {
             run(
                     world,
                     Math.min(SPLIT_CHANGE_EVERY_MILLIS / 2, end - world.now()),
-                    "split, change " + changes);
+                    "partitioned, change " + changes);
         }
         world.revoke();
-        run(world, 1_000, "split");
+        run(world, 1_000, "partitioned");
         world.heal();
         long healed = world.now();
         long giveUp = healed + HEAL_MAX_SECONDS * 1_000L;
         boolean equal = false;
         while (!equal && world.now() < giveUp) {
-            run(world, HEAL_LOOK_MILLIS, "healed");
+            run(world, HEAL_LOOK_MILLIS, "recovering from the partition");
             equal = world.isEqual();
         }
         return new Heal((world.now() - healed) / 1e3, changes + 1, equal);
@@ -181,7 +193,7 @@ public final class ScaleRun {
     private void run(ScaleWorld world, long millis, String what) {
         world.run(
                 millis,
-                second -> meter.at("%s (second %,d of the fabric)".formatted(what, second)));
+                second -> meter.at("%s (virtual time %,d s)".formatted(what, second)));
     }
 
     private Cost cost(ScaleWorld world) {

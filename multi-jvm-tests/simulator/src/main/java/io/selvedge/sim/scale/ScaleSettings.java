@@ -5,14 +5,13 @@ package io.selvedge.sim.scale;
 import java.time.Duration;
 
 /**
- * The fabric to measure, and for how long.
- *
- * @param nodes all nodes, of which one is the connector
- * @param community the members of one Community; every edge is a member of exactly one
- * @param loss the share of datagrams that never arrive
- * @param idle how long an idle fabric is watched
- * @param partition for how long the fabric is split in two; zero for not at all
- * @param naive every node keeps all records and has random neighbours, instead of the design
+ * The parameters of a scale simulation.
+ * @param nodes the total number of nodes, including the connector
+ * @param community the number of members per Community; every edge belongs to exactly one Community
+ * @param loss the fraction of datagrams that are lost
+ * @param idle the virtual time for which idle traffic is measured
+ * @param partition the virtual time for which the fabric is split into two halves, or zero for no partition
+ * @param naive whether every node replicates all records and has random neighbors, instead of using scopes
  */
 public record ScaleSettings(
         int nodes,
@@ -23,35 +22,38 @@ public record ScaleSettings(
         Duration idle,
         Duration partition,
         boolean naive) {
-    /** More would not find a pod CIDR of its own. */
+    /**
+     * The maximum number of simulated nodes, limited so that each node gets its own pod CIDR.
+     */
     public static final int NODES_MAX = 20_000;
 
     private static final Duration IDLE_MAX = Duration.ofHours(24);
 
     /**
-     * @throws IllegalArgumentException naming the option and the fix
+     * Validates the settings.
+     * @throws IllegalArgumentException if a value is out of range; the message names the option and its valid range
      */
     public ScaleSettings {
         require(
                 nodes >= 3 && nodes <= NODES_MAX,
-                "--nodes %d: give from 3 to %d".formatted(nodes, NODES_MAX));
+                "--nodes %d: must be from 3 to %d".formatted(nodes, NODES_MAX));
         require(
                 sites >= 1 && sites < nodes,
-                "--sites %d: give from 1 to %d, fewer than --nodes".formatted(sites, nodes - 1));
+                "--sites %d: must be from 1 to %d (less than --nodes)".formatted(sites, nodes - 1));
         require(
                 community >= 2 && community < nodes,
-                "--community %d: give from 2 to %d, fewer than --nodes"
+                "--community %d: must be from 2 to %d (less than --nodes)"
                         .formatted(community, nodes - 1));
         require(
                 loss >= 0 && loss <= 0.9,
-                "--loss %s: give a share from 0 to 0.9, such as 0.01, or per cent, such as 1%%"
+                ("--loss %s: must be from 0 to 0.9, given as a fraction such as 0.01" + " or a percentage such as 1%%")
                         .formatted(loss));
         require(
                 idle.compareTo(Duration.ofSeconds(1)) >= 0 && idle.compareTo(IDLE_MAX) <= 0,
-                "--duration %s: give from 1s to 24h".formatted(idle));
+                "--duration %s: must be from 1s to 24h".formatted(idle));
         require(
                 !partition.isNegative() && partition.compareTo(IDLE_MAX) <= 0,
-                "--partition-hours %s: give from 0 to 24".formatted(partition.toMinutes() / 60.0));
+                "--partition-hours %s: must be from 0 to 24".formatted(partition.toMinutes() / 60.0));
     }
 
     private static void require(boolean holds, String otherwise) {

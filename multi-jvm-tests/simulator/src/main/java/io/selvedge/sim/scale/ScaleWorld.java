@@ -29,23 +29,25 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes of a layout, gossiping in a time of their own over a network that delays and loses; one
- * seed, one run. Every node begins with all it is to keep, and knows nothing of the others.
- *
- * <p>Messages are handed over as objects; what they would weigh as bytes is counted.
+ * Simulates gossip among the nodes of a topology in virtual time, over a network with delay and loss. The run is determined by the seed. Every node starts with all records that it subscribes to, but with no knowledge of its neighbors' state.
+ * <p>Messages are passed as objects, and their encoded size is counted as traffic.
  */
 final class ScaleWorld {
     private static final int TICK_MILLIS =
             Math.toIntExact(GossipSettings.DEFAULT.tick().toMillis());
 
-    /** How late a timer may fire, so that nodes do not tick in step for ever. */
+    /**
+     * The maximum random delay of a gossip tick, so that nodes do not stay synchronized.
+     */
     private static final int TICK_LATE_MILLIS = 20;
 
     private static final int LAN_MILLIS = 1;
     private static final int WAN_MIN_MILLIS = 20;
     private static final int WAN_MAX_MILLIS = 80;
 
-    /** Ticks between two announcements of a node on its LAN, as in production. */
+    /**
+     * The number of ticks between two LAN announcements of a node, as in production.
+     */
     private static final int ANNOUNCE_TICKS = 20;
 
     private final Layout layout;
@@ -62,7 +64,9 @@ final class ScaleWorld {
     private boolean cut;
     private Instant now = Instant.EPOCH;
 
-    /** One node, and what it last told its LAN. */
+    /**
+     * The gossip state of one simulated node, and its latest LAN announcement.
+     */
     private static final class SimulatedNode {
         final Gossip gossip;
         final Subscriptions subscriptions;
@@ -82,16 +86,16 @@ final class ScaleWorld {
         }
     }
 
-    /** All nodes of the layout, sharing their records. */
+    /**
+     * Creates a simulation of all nodes of the topology, in which the nodes share record objects.
+     */
     ScaleWorld(Layout layout, RecordCorpus archive) {
         this(layout, archive, IntStream.range(0, layout.nodes()).boxed().toList(), true);
     }
 
     /**
-     * Some nodes of the layout.
-     *
-     * @param shared whether nodes have records and messages in common; else each has its own, read
-     *     from bytes, as nodes on machines of their own do
+     * Creates a simulation of some nodes of the topology.
+     * @param shared whether nodes share record and message objects; if false, each node decodes its own copies, as on separate hosts
      */
     ScaleWorld(Layout layout, RecordCorpus archive, List<Integer> present, boolean shared) {
         var settings = layout.settings();
@@ -124,7 +128,9 @@ final class ScaleWorld {
         return new SimulatedNode(gossip, subscriptions, announcement, ticks);
     }
 
-    /** What rests on a node's disk. */
+    /**
+     * Returns the record with the given hash, as if it were read from a node's disk, or null if it is unknown.
+     */
     private @Nullable SignedRecord body(Bytes hash) {
         var record = archive.read(hash);
         return record == null ? null : own(record);
@@ -138,12 +144,16 @@ final class ScaleWorld {
         return calendar.now();
     }
 
-    /** What went between neighbours. */
+    /**
+     * Returns the counters for unicast gossip traffic between neighbors.
+     */
     Traffic wan() {
         return wan;
     }
 
-    /** What went by multicast. */
+    /**
+     * Returns the counters for LAN multicast traffic.
+     */
     Traffic lan() {
         return lan;
     }
@@ -152,7 +162,9 @@ final class ScaleWorld {
         return node(node).gossip.records();
     }
 
-    /** Lets time go by, and tells of every second of it. */
+    /**
+     * Advances virtual time by the given number of milliseconds, and calls {@code everySecond} at each full virtual second.
+     */
     void run(long millis, LongConsumer everySecond) {
         long end = now() + millis;
         while (now() < end) {
@@ -167,7 +179,9 @@ final class ScaleWorld {
         }
     }
 
-    /** An edge's underlay addresses change. */
+    /**
+     * Changes the underlay addresses of an edge and starts tracking the propagation of the change.
+     */
     ChangeSpread changeEndpoint(int edge, long version) {
         var endpoint = archive.endpoint(edge, version);
         var spread = watch(endpoint, layout.keepersOf(edge));
@@ -177,7 +191,9 @@ final class ScaleWorld {
         return spread;
     }
 
-    /** The authority, beside the connector, revokes a key. */
+    /**
+     * Makes the authority, which runs on the connector, revoke a key, and starts tracking the propagation of the revocation.
+     */
     ChangeSpread revoke() {
         var everybody = IntStream.range(0, layout.nodes()).boxed().toList();
         var revocation = archive.revocation();
@@ -186,7 +202,9 @@ final class ScaleWorld {
         return spread;
     }
 
-    /** From now on no datagram passes between odd sites and even ones. */
+    /**
+     * Partitions the network, so that no datagram passes between odd-numbered and even-numbered sites.
+     */
     void cut() {
         cut = true;
         lookAround();
@@ -197,7 +215,9 @@ final class ScaleWorld {
         lookAround();
     }
 
-    /** Whether every node holds of each scope it keeps what the connector holds. */
+    /**
+     * Returns whether every node stores the same records as the connector in each scope that the node replicates.
+     */
     boolean isEqual() {
         var reference = new HashMap<Scope, Bytes>();
         var all = records(Layout.CONNECTOR);
@@ -265,7 +285,9 @@ final class ScaleWorld {
         }
     }
 
-    /** A disk never fails here. */
+    /**
+     * Handles records that a node has stored. Disk writes never fail in the scale simulation.
+     */
     private void stored(int node, Collection<SignedRecord> records) {
         for (var record : records) {
             archive.keep(record);
@@ -330,7 +352,7 @@ final class ScaleWorld {
     private int number(Subject subject) {
         var number = numbers.get(subject);
         if (number == null) {
-            throw new IllegalStateException(subject + " is no node of this fabric");
+            throw new IllegalStateException(subject + " is not a node of the simulated fabric");
         }
         return number;
     }

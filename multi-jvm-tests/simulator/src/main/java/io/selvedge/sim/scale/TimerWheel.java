@@ -7,17 +7,20 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is to happen, by the millisecond: a ring of buckets, each in the order of entry. Nothing may
- * be entered for now, for the past, or {@value #SPAN} milliseconds ahead.
+ * A timer wheel that schedules simulated events in a ring of one-millisecond buckets. Events in a bucket run in insertion order. An event must be in the future and less than {@value #SPAN} milliseconds ahead.
  */
 final class TimerWheel {
-    /** A power of two, above a tick and the longest delay. */
+    /**
+     * The number of buckets in the timer wheel. It must be a power of two and exceed both the tick interval and the longest network delay.
+     */
     static final int SPAN = 2_048;
 
     private final Bucket[] ring = new Bucket[SPAN];
     private long now;
 
-    /** What happens in one millisecond: a tick where there is no message, else its arrival. */
+    /**
+     * The events of one millisecond. An entry with a message is the arrival of that message, and an entry without one is a gossip tick.
+     */
     static final class Bucket {
         private int[] from = new int[16];
         private int[] to = new int[16];
@@ -80,7 +83,9 @@ final class TimerWheel {
         bucket(at).add(node, node, 0, null);
     }
 
-    /** Goes on to the next millisecond; its bucket is valid until the one after. */
+    /**
+     * Advances the timer wheel by one millisecond and returns the bucket that is due. The bucket is valid until the next call.
+     */
     Bucket next() {
         ring[(int) (now & (SPAN - 1))].clear();
         now++;
@@ -89,7 +94,7 @@ final class TimerWheel {
 
     private Bucket bucket(long at) {
         if (at <= now || at - now >= SPAN) {
-            throw new IllegalArgumentException("at %d ms, now is %d ms".formatted(at, now));
+            throw new IllegalArgumentException(("cannot schedule an event at %d ms: it is outside the timer wheel's" + " range at the current time of %d ms").formatted(at, now));
         }
         return ring[(int) (at & (SPAN - 1))];
     }

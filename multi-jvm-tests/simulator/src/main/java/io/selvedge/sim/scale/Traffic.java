@@ -5,9 +5,13 @@ package io.selvedge.sim.scale;
 import io.selvedge.replication.gossip.SignedDatagram;
 import java.util.Arrays;
 
-/** The bytes that each node sent and received: datagrams with their heads, before any ESP. */
+/**
+ * Counts the bytes that each simulated node has sent and received, including datagram headers but excluding ESP overhead.
+ */
 final class Traffic {
-    /** Envelope, UDP (RFC 768) and IPv4 (RFC 791). */
+    /**
+     * The header bytes per datagram: the signed envelope, UDP (RFC 768) and IPv4 (RFC 791).
+     */
     private static final int HEADS = SignedDatagram.OVERHEAD + 8 + 20;
 
     private final long[] bytes;
@@ -35,14 +39,18 @@ final class Traffic {
         return new Traffic(bytes.clone(), datagrams);
     }
 
-    /** What came since an earlier copy. */
+    /**
+     * Returns the traffic counted since an earlier copy of these counters.
+     */
     Traffic since(Traffic earlier) {
         var more = new long[bytes.length];
         Arrays.setAll(more, node -> bytes[node] - earlier.bytes[node]);
         return new Traffic(more, datagrams - earlier.datagrams);
     }
 
-    /** This and another's, of the same nodes. */
+    /**
+     * Returns the sum of these counters and other counters for the same nodes.
+     */
     Traffic plus(Traffic other) {
         var sum = new long[bytes.length];
         Arrays.setAll(sum, node -> bytes[node] + other.bytes[node]);
@@ -61,7 +69,9 @@ final class Traffic {
         return Arrays.stream(bytes).sum();
     }
 
-    /** Of each node, per second, smallest first. */
+    /**
+     * Returns each node's traffic in bytes per second, in ascending order.
+     */
     double[] perSecond(double seconds) {
         return Arrays.stream(bytes).mapToDouble(each -> each / seconds).sorted().toArray();
     }

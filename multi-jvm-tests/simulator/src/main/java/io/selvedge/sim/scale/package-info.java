@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * What the fabric costs, by size: the gossip that ships, run for thousands of nodes in one thread
- * of virtual time. {@link io.selvedge.sim.scale.ScaleRun} is the way in. Knows no disk, no kernel
- * and no tunnel: who can be reached is drawn, and gossip has only to be fast.
+ * Measures how gossip scales by running the production gossip code for thousands of nodes on one thread in virtual time. The entry point is {@link io.selvedge.sim.scale.ScaleRun}. Disks, kernels and tunnels are not simulated; the neighbors of each node come from a generated topology.
  */
 @NullMarked
 package io.selvedge.sim.scale;

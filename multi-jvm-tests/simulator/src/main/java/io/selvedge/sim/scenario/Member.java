@@ -3,9 +3,8 @@
 package io.selvedge.sim.scenario;
 
 /**
- * A node to be. Number 0 is a connector, and holds the authority.
- *
- * @param annotated whether its grant names the public address that it has at first
- * @param startMillis when it is switched on first
+ * The definition of one node in a simulation scenario. Node 0 is a connector and runs the authority.
+ * @param annotated whether the node's grant lists its initial address as a public address
+ * @param startMillis the virtual time at which the node is first powered on
  */
 public record Member(int site, boolean annotated, long startMillis) {}

@@ -10,15 +10,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that happens in a world: drawn from a seed beforehand, so that less of it can be tried too.
- *
- * @param seed of what is drawn on the way: losses, delays, torn writes
- * @param sites by number; number 0 is the cloud's
- * @param members by number
- * @param communities the nodes in each at first
- * @param acts in the order of their time
- * @param faultMillis when faults stop, what was cut is mended and what was off is switched on
- * @param healLoss how many datagrams are lost even then, until records have to be equal
+ * The complete input of one simulation run. It is generated from a seed in advance, so that reduced versions of a failing scenario can be run too.
+ * @param seed the seed for random choices during the run, such as packet loss, delays and torn writes
+ * @param sites the sites by number; site 0 is the cloud
+ * @param members the nodes by number
+ * @param communities the initial member nodes of each Community
+ * @param acts the scenario events, sorted by time
+ * @param faultMillis the virtual time at which faults stop, links are restored and stopped nodes are started
+ * @param healLoss the packet loss rate that continues after the faults stop, until the records have converged
  */
 public record Scenario(
         long seed,
@@ -36,7 +35,9 @@ public record Scenario(
         acts = acts.stream().sorted(Comparator.comparingLong(ScenarioEvent::at)).toList();
     }
 
-    /** Whether nothing goes wrong in it: people change their minds, and that is all. */
+    /**
+     * Returns whether the scenario has no faults and contains only changes to the desired state.
+     */
     public boolean isCalm() {
         return links.onlyLosing(0).equals(links)
                 && healLoss == 0
@@ -48,12 +49,16 @@ public record Scenario(
                                         || act instanceof ScenarioEvent.PodsOfNode);
     }
 
-    /** Whether a node is a connector: all in the cloud's site are. */
+    /**
+     * Returns whether a node is a connector. All nodes at the cloud site are connectors.
+     */
     public boolean isConnector(int node) {
         return members.get(node).site() == 0;
     }
 
-    /** Whether a node is an edge that relays: every other one that anybody can reach. */
+    /**
+     * Returns whether a node is a relay. Edges with a public address and an odd node number are relays.
+     */
     public boolean isRelay(int node) {
         return !isConnector(node) && members.get(node).annotated() && node % 2 == 1;
     }
@@ -67,12 +72,17 @@ public record Scenario(
         return new Scenario(seed, sites, members, communities, wanted, acts, faultMillis, loss);
     }
 
+/**
+     * Returns a copy of the scenario whose faults stop at the given virtual time. Later events are dropped.
+     */
     public Scenario until(long millis) {
         var kept = acts.stream().filter(act -> act.at() < millis).toList();
         return new Scenario(seed, sites, members, communities, links, kept, millis, healLoss);
     }
 
-    /** Without the last node; null when nothing but a pair is left. */
+    /**
+     * Returns a copy of the scenario without its last node and that node's events, or null if only two nodes are left.
+     */
     public @Nullable Scenario withoutLastMember() {
         int last = members.size() - 1;
         if (last < 2) {

@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.scenario;
 
-/** One thing that happens to a world, at a time in milliseconds. Nodes go by their numbers. */
+/**
+ * A fault or change that a scenario injects into the simulation at a virtual time in milliseconds. Nodes are identified by their numbers.
+ */
 public sealed interface ScenarioEvent {
     long at();
 
@@ -21,84 +23,146 @@ public sealed interface ScenarioEvent {
         int node();
     }
 
-    /** Datagrams from one node to another are lost from now on. */
+    /**
+     * Cuts a link, so that datagrams from one node to another are lost from now on.
+     */
     record Cut(long at, int from, int to, boolean bothWays) implements ScenarioEvent {}
 
+/**
+     * Restores a link that was cut.
+     */
     record Mend(long at, int from, int to, boolean bothWays) implements ScenarioEvent {}
 
-    /** A node is cut from all that are not on its LAN; for the connector: the cloud is gone. */
+    /**
+     * Cuts a node off from all nodes outside its LAN. Isolating the connector simulates a cloud outage.
+     */
     record Isolate(long at, int node) implements NodeEvent {}
 
+/**
+     * Restores the links of an isolated node.
+     */
     record Rejoin(long at, int node) implements NodeEvent {}
 
     /**
-     * The process of a node ends some steps from now.
-     *
-     * @param reboot whether the machine goes with it, kernel and IKE daemons too
+     * Crashes a node agent after a number of steps.
+     * @param reboot whether the host goes down too, losing its kernel state and IKE daemons
      */
     record Crash(long at, int node, int steps, boolean reboot) implements NodeEvent {}
 
+/**
+     * Starts a node agent that is not running, and powers on its host if necessary.
+     */
     record Start(long at, int node) implements NodeEvent {}
 
-    /** The wall clock of a node is set. */
+    /**
+     * Steps the wall clock of a node by the given number of milliseconds.
+     */
     record ClockJumps(long at, int node, long millis) implements NodeEvent {}
 
-    /** The wall clock of a node runs fast or slow, in parts per thousand. */
+    /**
+     * Makes the clocks of a node run fast or slow, by a rate in parts per thousand.
+     */
     record ClockDrifts(long at, int node, int perMille) implements NodeEvent {}
 
+/**
+     * Clears all mappings of a site's NAT gateway.
+     */
     record NatForgets(long at, int site) implements ScenarioEvent {}
 
-    /** A node gets another underlay address. */
+    /**
+     * Assigns a node a different underlay address.
+     */
     record Moves(long at, int node) implements NodeEvent {}
 
+/**
+     * Adds a node to a Community.
+     */
     record Joins(long at, int community, int node) implements NodeEvent {}
 
+/**
+     * Removes a node from a Community.
+     */
     record Leaves(long at, int community, int node) implements NodeEvent {}
 
-    /** The fabric gets another range for pods, or it is taken back. */
+    /**
+     * Adds a second pod CIDR to the fabric, or removes it again.
+     */
     record PodsOfAll(long at, boolean more) implements ScenarioEvent {}
 
-    /** A node gets another range for its pods, or it is taken back. */
+    /**
+     * Adds a second pod CIDR to a node, or removes it again.
+     */
     record PodsOfNode(long at, int node, boolean more) implements NodeEvent {}
 
-    /** A node starts its pod of a service, anew if it had one: with another address. */
+    /**
+     * Starts a node's pod of a service. If the pod already runs, it is restarted with a different address.
+     */
     record PodStarts(long at, int node, int service) implements NodeEvent {}
 
+/**
+     * Stops a node's pod of a service.
+     */
     record PodEnds(long at, int node, int service) implements NodeEvent {}
 
-    /** A node is wanted no more: its key is revoked. */
+    /**
+     * Removes a node from the desired state, which revokes its key.
+     */
     record Removed(long at, int node) implements NodeEvent {}
 
-    /** A driver does wrong, so many times. */
+    /**
+     * Injects a fault into the next calls of one of a node's drivers.
+     */
     record DriverFaults(long at, int node, Part part, Wrong wrong, int times)
             implements NodeEvent {}
 
-    /** The machine takes so long to do what it is given. */
+    /**
+     * Blocks reconciliation on a node for the given number of milliseconds, as if a driver hung.
+     */
     record DriverHangs(long at, int node, long millis) implements NodeEvent {}
 
+/**
+     * Limits the free space on a node's disk to the given number of bytes.
+     */
     record DiskFills(long at, int node, long bytesLeft) implements NodeEvent {}
 
+/**
+     * Removes the limit on the free space of a node's disk.
+     */
     record DiskFrees(long at, int node) implements NodeEvent {}
 
-    /** A machine goes off, and what was on its disk is gone. Its enrolment is at hand. */
+    /**
+     * Powers off a host and erases its disk. The node's enrollment remains available.
+     */
     record LosesDisk(long at, int node) implements NodeEvent {}
 
-    /** Bits of what a node has on its disk turn over. */
+    /**
+     * Flips random bits in the record files of a stopped node.
+     */
     record DiskRots(long at, int node, int bits) implements NodeEvent {}
 
-    /** The authority's journal takes nothing in, so many times. */
+    /**
+     * Makes the next writes to the authority's journal fail.
+     */
     record JournalFails(long at, int times) implements ScenarioEvent {}
 
-    /** An IKE daemon ends and is started again. */
+    /**
+     * Restarts one of a node's IKE daemons, which loses its state.
+     */
     record DaemonRestarts(long at, int node, boolean direct) implements NodeEvent {}
 
-    /** An IKE daemon gives each of its children a successor. */
+    /**
+     * Makes one of a node's IKE daemons rekey all its CHILD_SAs.
+     */
     record Rekeys(long at, int node, boolean direct) implements NodeEvent {}
 
-    /** A node with a valid key misuses it. */
+    /**
+     * Makes a node with a valid key sign and send malicious records.
+     */
     record Misuses(long at, int node, Misuse kind) implements NodeEvent {}
 
-    /** The parts of a machine that can do wrong. */
+    /**
+     * The drivers of a simulated host into which faults can be injected.
+     */
     enum Part {
         IP,
         FILTER,
@@ -108,33 +172,59 @@ public sealed interface ScenarioEvent {
         DIRECT
     }
 
-    /** How a driver does wrong. */
+    /**
+     * The kinds of fault that can be injected into a simulated driver.
+     */
     enum Wrong {
-        /** Does half and says so. */
+        /**
+         * The driver applies half of a change and reports the failure.
+         */
         FAILS,
-        /** Does half and says that it did all. */
+        /**
+         * The driver applies half of a change but reports success.
+         */
         LIES,
-        /** Does not answer when it is looked at. */
+        /**
+         * The driver fails when its state is queried.
+         */
         IS_BLIND
     }
 
-    /** What a valid key is misused for. */
+    /**
+     * The kinds of malicious record that a hostile node can sign with its valid key.
+     */
     enum Misuse {
-        /** Two endpoints of one version. */
+        /**
+         * The hostile node signs two different endpoint records with the same version.
+         */
         EQUIVOCATION,
-        /** A grant for itself that names every community. */
+        /**
+         * The hostile node signs a grant for itself that includes every Community.
+         */
         SELF_GRANT,
-        /** A community that lists itself. */
+        /**
+         * The hostile node signs a Community record that lists all nodes, including itself.
+         */
         OWN_COMMUNITY,
-        /** An endpoint of another node. */
+        /**
+         * The hostile node signs an endpoint record for another node.
+         */
         FOREIGN_ENDPOINT,
-        /** An observation, without being a connector. */
+        /**
+         * The hostile node signs an observed-endpoint record, which only connectors may do.
+         */
         FALSE_OBSERVATION,
-        /** A revocation of another node's key. */
+        /**
+         * The hostile node signs a revocation of another node's key.
+         */
         FALSE_REVOCATION,
-        /** An endpoint with addresses of the overlay and of others. */
+        /**
+         * The hostile node publishes an endpoint record that contains an overlay address.
+         */
         LYING_ENDPOINT,
-        /** Very many records. */
+        /**
+         * The hostile node sends a large number of records at once.
+         */
         FLOOD
     }
 }

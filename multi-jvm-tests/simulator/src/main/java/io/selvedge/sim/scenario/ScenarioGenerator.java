@@ -15,8 +15,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
 /**
- * Draws a scenario from a seed. Each class of faults is in the world or not, so that worlds of few
- * kinds of faults, in which other things go wrong, come up as often as worlds of all.
+ * Generates a random simulation scenario from a seed. Each class of fault is enabled or disabled independently, so that scenarios with few fault classes, which expose different bugs, occur as well as scenarios with many.
  */
 public final class ScenarioGenerator {
     private static final long HOUR = 3_600_000;
@@ -34,11 +33,16 @@ public final class ScenarioGenerator {
         this.random = new SplittableRandom(seed);
     }
 
+/**
+     * Generates a scenario with faults. The same seed always produces the same scenario.
+     */
     public static Scenario scenario(long seed) {
         return new ScenarioGenerator(seed).draw();
     }
 
-    /** One in which nothing goes wrong, and people change their minds, at once or later. */
+    /**
+     * Generates a scenario without faults, in which only the desired state changes: Community membership and pod CIDRs.
+     */
     public static Scenario calm(long seed) {
         return new ScenarioGenerator(seed).drawCalm();
     }
@@ -258,7 +262,9 @@ public final class ScenarioGenerator {
         }
     }
 
-    /** What lies on disks goes, and what is to go there does not. */
+    /**
+     * Adds storage faults: lost disks, corrupted record files and failed journal writes.
+     */
     private void losses() {
         if (random.nextInt(6) == 0) {
             many(
@@ -289,7 +295,7 @@ public final class ScenarioGenerator {
     }
 
     /**
-     * Both ends of a tunnel learn of them at their own times, and as often are taken back at once.
+     * Adds pod CIDRs and removes them again within three seconds. The two ends of a tunnel learn of these changes at different times.
      */
     private void ranges() {
         if (half()) {
@@ -313,7 +319,9 @@ public final class ScenarioGenerator {
         }
     }
 
-    /** Pods are there from the start, and others come and go whatever is cut then. */
+    /**
+     * Adds service pods that run from the start, and others that start and stop regardless of any network partition.
+     */
     private void services() {
         if (random.nextInt(3) == 0) {
             addEvents(8, _ -> new ScenarioEvent.PodStarts(0, node(), random.nextInt(3)));
@@ -327,8 +335,7 @@ public final class ScenarioGenerator {
     }
 
     /**
-     * One more connector or two, and what befalls each of all: cut from some or all, one way or
-     * both, or off.
+     * Adds one or two standby connectors, and outages of any connector: links cut in one or both directions, isolation or power loss.
      */
     private void standbys() {
         if (random.nextInt(3) != 0) {

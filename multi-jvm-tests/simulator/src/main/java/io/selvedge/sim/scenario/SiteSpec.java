@@ -3,13 +3,14 @@
 package io.selvedge.sim.scenario;
 
 /**
- * A site.
- *
- * @param natTimeoutMillis how long its NAT remembers; zero: it has none
- * @param strict whether its NAT lets in only whom a node of it has spoken to
+ * The definition of one site in a simulation scenario.
+ * @param natTimeoutMillis the idle timeout of the site's NAT mappings, or zero if the site has no NAT
+ * @param strict whether the NAT accepts inbound packets only from endpoints that the internal node has contacted
  */
 public record SiteSpec(long natTimeoutMillis, boolean strict) {
-    /** Whether its NAT gives each destination another port: every other strict one does. */
+    /**
+     * Returns whether the site's NAT is symmetric, which means that it uses a different port for each destination. About half of the strict NATs are symmetric.
+     */
     public boolean symmetric() {
         return strict && natTimeoutMillis % 2 == 1;
     }

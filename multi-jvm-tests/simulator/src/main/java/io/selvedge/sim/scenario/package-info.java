@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What is to happen in a simulated world, as data. {@link
- * io.selvedge.sim.scenario.ScenarioGenerator} draws it.
+ * Simulation scenarios as plain data: the nodes, the sites and the timed events. {@link io.selvedge.sim.scenario.ScenarioGenerator} generates a scenario from a seed.
  */
 @NullMarked
 package io.selvedge.sim.scenario;

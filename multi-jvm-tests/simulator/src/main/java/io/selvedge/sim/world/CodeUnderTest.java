@@ -10,38 +10,49 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The code that a node runs where a test may put a broken one in its place, to show that it is
- * caught. {@link #SHIPPED} is what ships.
+ * Hooks that let a test replace parts of a simulated node with deliberately broken code, to show that the simulator detects the bug. {@link #SHIPPED} is the unmodified production behavior.
  */
 public interface CodeUnderTest {
     CodeUnderTest SHIPPED = new CodeUnderTest() {};
 
-    /** What plans for a process of the node. */
+    /**
+     * Returns the planner for a newly started node agent.
+     */
     default Function<View, Plan> planner(SimNode node) {
         return new IncrementalPlanner(node.subject(), World.DEFAULTS)::next;
     }
 
-    /** Whether an effect is done at all. */
+    /**
+     * Returns whether the simulated node executes a replication effect. Returning false drops the effect.
+     */
     default boolean does(FabricEffect effect) {
         return true;
     }
 
-    /** The order in which effects are done. */
+    /**
+     * Returns replication effects in the order in which the simulated node executes them.
+     */
     default List<FabricEffect> order(List<FabricEffect> effects) {
         return effects;
     }
 
-    /** Whether the records that it stored are there when its process starts again. */
+    /**
+     * Returns whether stored records survive a restart of the node agent.
+     */
     default boolean keepsRecords() {
         return true;
     }
 
-    /** Whether the versions that it reserved are. */
+    /**
+     * Returns whether reserved version numbers survive a restart of the node agent.
+     */
     default boolean keepsReservations() {
         return true;
     }
 
-    /** Whether a signature that does not hold is believed. */
+    /**
+     * Returns whether the simulated node accepts invalid signatures.
+     */
     default boolean trustsAnySignature() {
         return false;
     }

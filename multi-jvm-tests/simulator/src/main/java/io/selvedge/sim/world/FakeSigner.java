@@ -14,8 +14,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signs cheaply, and remembers what was signed: in a simulated world nobody can forge, because only
- * the holder of a {@link Signer} gets signatures that verify.
+ * Creates and verifies fast fake signatures for the simulator, and tracks which records were signed. Simulated nodes cannot forge signatures, because valid ones are only available through the key's {@link Signer}.
  */
 public final class FakeSigner implements Verifier {
     private static final int SIGNATURE = 64;
@@ -26,7 +25,9 @@ public final class FakeSigner implements Verifier {
     private final Set<RecordKey> dishonest = new HashSet<>();
     private @Nullable String equivocation;
 
-    /** A signer with a key of its own. */
+    /**
+     * Returns a signer whose key is derived from the given number.
+     */
     public Signer signer(int number) {
         var bytes = new byte[32];
         for (int i = 0; i < bytes.length; i++) {
@@ -45,7 +46,9 @@ public final class FakeSigner implements Verifier {
         }
     }
 
-    /** From now on the holder of this key may contradict itself. */
+    /**
+     * Marks a key as hostile, so that conflicting records signed with it are no longer reported as a bug.
+     */
     public void isDishonest(RecordKey key) {
         dishonest.add(key);
     }
@@ -55,14 +58,15 @@ public final class FakeSigner implements Verifier {
     }
 
     /**
-     * The holder of this key does not know any more what it signed: until it hears it from others,
-     * it cannot but use versions again.
+     * Clears the signing history of a key whose owner has lost its disk. The owner cannot avoid reusing versions until peers send its old records back.
      */
     void forgets(RecordKey key) {
         bodies.remove(key);
     }
 
-    /** Writes down who signed what. */
+    /**
+     * Registers a signed record, and detects whether an honest writer has signed two different payloads with the same version.
+     */
     public void note(SignedRecord record) {
         var header = record.header();
         boolean isNew = signed.add(record.hash());
@@ -76,7 +80,7 @@ public final class FakeSigner implements Verifier {
                         .putIfAbsent(slot, record.body());
         if (isNew && before != null && !before.equals(record.body()) && isHonest(header.writer())) {
             equivocation =
-                    "two payloads of version %s by %.8s; the second is %s of %s"
+                    ("version %s was signed with two different payloads by %.8s; the" + " second is the %s record of %s")
                             .formatted(
                                     header.version(),
                                     header.writer(),
@@ -85,17 +89,23 @@ public final class FakeSigner implements Verifier {
         }
     }
 
-    /** Whether its writer signed just this record. */
+    /**
+     * Returns whether exactly this record was signed by its writer, and so is not a forgery.
+     */
     public boolean isKnown(SignedRecord record) {
         return signed.contains(record.hash());
     }
 
-    /** Who signed a record of this name, as reasons of plans name it. */
+    /**
+     * Returns the keys that have signed a record, which is identified by type, subject and version as in the reasons of a plan.
+     */
     public Set<RecordKey> writersOf(String record) {
         return writers.getOrDefault(record, Set.of());
     }
 
-    /** The first proof that an honest writer contradicted itself; null when none did. */
+    /**
+     * Returns a description of two conflicting records signed by an honest writer, or null if no such conflict has occurred.
+     */
     public @Nullable String equivocation() {
         return equivocation;
     }

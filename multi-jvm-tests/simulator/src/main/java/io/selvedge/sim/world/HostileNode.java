@@ -21,9 +21,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/** What a node with a valid key can do wrong: it signs what is not for it to say, and tells it. */
+/**
+ * Simulates a compromised node that uses its valid key to sign unauthorized or malicious records and send them to its peers.
+ */
 final class HostileNode {
-    /** Far above what honest code reaches. */
+    /**
+     * The first sequence number for malicious records, far above any that an honest node reaches.
+     */
     private static final long SEQUENCE = 1_000_000;
 
     private static final int FLOOD = 60;
@@ -95,7 +99,7 @@ final class HostileNode {
             case FALSE_REVOCATION -> {
                 var subject =
                         new Subject(SimAuthority.CLUSTER, "key:" + victim.signer().key().hex());
-                var revocation = new Revocation(victim.signer().key(), "not mine to say");
+                var revocation = new Revocation(victim.signer().key(), "unauthorized revocation");
                 yield List.of(sign(node, subject, new Scope.Fabric(), revocation));
             }
             case LYING_ENDPOINT ->

@@ -11,46 +11,80 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.trust.View;
 import java.util.List;
 
-/** Who watches a world, and throws {@link InvariantViolation} when it sees what must not be. */
+/**
+ * Observes the events of a simulation, and throws {@link InvariantViolation} when an invariant is violated.
+ */
 public interface InvariantObserver {
     InvariantObserver NOBODY = new InvariantObserver() {};
 
-    /** The process of the node has begun, with what rested on its disk. */
+    /**
+     * Called after a node has loaded its records from disk.
+     */
     default void opened(SimNode node) {}
 
-    /** What the node had on its disk is gone, or some of it. */
+    /**
+     * Called after a node's disk has been erased or corrupted.
+     */
     default void lostDisk(SimNode node) {}
 
-    /** The authority has decided. */
+    /**
+     * Called after the authority has processed the desired state.
+     */
     default void decided() {}
 
-    /** Records rest on the node's disk. */
+    /**
+     * Called after a node has written records to its disk.
+     */
     default void stored(SimNode node, List<SignedRecord> records) {}
 
+/**
+     * Called before a node deletes records from its disk.
+     */
     default void forgetting(SimNode node, List<SignedRecord> records) {}
 
+/**
+     * Called when a node has derived a new view from its records.
+     */
     default void believed(SimNode node, View view) {}
 
+/**
+     * Called when a node has computed a plan that differs from its previous plan.
+     */
     default void planned(SimNode node, Plan plan) {}
 
-    /** The node's machine holds the plan, or says so. */
+    /**
+     * Called after a node's drivers have reported that a plan is applied. A faulty driver may have reported this falsely.
+     */
     default void reached(SimNode node, Plan plan) {}
 
-    /** The node has looked at the paths of the plan that it keeps, and done what was to be done. */
+    /**
+     * Called after a node has reconciled its tunnel paths with the given plan.
+     */
     default void looked(SimNode node, Plan kept) {}
 
-    /** The node has brought its service rules to what it was told. */
+    /**
+     * Called after a node has reconciled its service rules with the given update.
+     */
     default void served(SimNode node, NodeEffect.KeepServices told) {}
 
-    /** The node answers names by these facts, having been told that. */
+    /**
+     * Called with the data from which a node answers DNS queries after the given service update.
+     */
     default void named(SimNode node, NodeEffect.KeepServices told, ServiceFacts facts) {}
 
-    /** A datagram of one node led to something at another. */
+    /**
+     * Called after a node has processed a gossip datagram, with the resulting effects.
+     * @param from the number of the sending node, or a negative value if the sender is unknown
+     */
     default void received(SimNode at, int from, List<FabricEffect> effects) {}
 
-    /** The node is about to send a datagram of gossip. */
+    /**
+     * Called before a node sends a gossip datagram.
+     */
     default void sent(SimNode node, Bytes datagram) {}
 
-    /** After every event. */
+    /**
+     * Called after every simulated event.
+     */
     default void happened() {}
 }

@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-/** An invariant does not hold. */
+/**
+ * Thrown when the simulator detects that an invariant is violated.
+ */
 public final class InvariantViolation extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -13,7 +15,9 @@ public final class InvariantViolation extends RuntimeException {
         this.invariant = invariant;
     }
 
-    /** Its name. */
+    /**
+     * Returns the name of the violated invariant.
+     */
     public String invariant() {
         return invariant;
     }

@@ -17,18 +17,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a kernel does with packets, read from the resources that stand in it.
- *
- * @param filtered whether our filter stands; without it every packet passes
- * @param guarded the prefixes that the filter protects, and that its last look lets leave by
- *     tunnels only
- * @param unreachable the prefixes that are unreachable when no tunnel leads there
- * @param pathRules the families whose packets are routed by the paths that carry: is it IPv6?
- * @param pathsAlone the prefixes for which the routes of the IKE daemon are passed over
- * @param probeRules whether probes of direct tunnels take them
- * @param probeStops whether they take nothing else
- * @param pods the prefixes of the pod network; empty when there is none
- * @param judged what the filter said before; grows as it is asked
+ * A snapshot of the routes and filter rules in a simulated kernel, used to decide how packets are handled.
+ * @param filtered whether Selvedge's packet filter is installed; without it every packet passes
+ * @param guarded the prefixes that the filter protects and allows to leave the host only through tunnels
+ * @param unreachable the prefixes that are unreachable unless a tunnel leads to them
+ * @param pathRules the address families that are routed by path routes: true for IPv6, false for IPv4
+ * @param pathsAlone the prefixes for which the IKE daemon's own routes are bypassed
+ * @param probeRules whether probes of direct tunnels are routed into those tunnels
+ * @param probeStops whether such probes are dropped when there is no direct tunnel
+ * @param pods the CIDRs of the pod network; empty if there is no pod network
+ * @param judged a mutable cache of the filter's verdicts
  */
 public record KernelTables(
         boolean filtered,
@@ -45,7 +43,9 @@ public record KernelTables(
         List<Cidr> pods,
         Map<Ends, Boolean> judged) {
 
-    /** The ends of packets that were judged once. */
+    /**
+     * A source and destination address, used as the key for cached filter verdicts.
+     */
     public record Ends(IpAddress source, IpAddress destination) {}
 
     static KernelTables of(Machine machine) {
@@ -113,7 +113,9 @@ public record KernelTables(
                 new HashMap<>());
     }
 
-    /** Whether the filter lets a packet pass, wherever it comes from. */
+    /**
+     * Returns whether the packet filter accepts a packet, regardless of the interface on which it arrives.
+     */
     boolean lets(OverlayPacket packet) {
         if (!filtered) {
             return true;
@@ -138,7 +140,9 @@ public record KernelTables(
                 && !Machine.holds(guarded, ends.destination());
     }
 
-    /** The route that a path made to an address: of several the one to the longest prefix. */
+    /**
+     * Returns the path route with the longest prefix that matches an address, or null if none matches.
+     */
     IpResource.@Nullable PathRoute path(IpAddress to) {
         IpResource.PathRoute longest = null;
         for (var route : paths) {

@@ -17,8 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine: its kernel and its IKE daemons. They outlive the process of the node, and not a
- * reboot.
+ * A simulated host with its kernel state and IKE daemons. Both survive a crash of the node agent, but not a reboot.
  */
 public final class Machine {
     private final KernelPart<IpResource> ip;
@@ -35,7 +34,8 @@ public final class Machine {
     private boolean on;
 
     /**
-     * @param direct null on a connector
+     * Creates a simulated host that is powered off.
+     * @param direct the IKE daemon for direct tunnels, or null on a connector
      */
     Machine(CrashPoint fuse, IkeDaemon relay, @Nullable IkeDaemon direct) {
         this.ip = new KernelPart<>("ip", new InjectedFaults(fuse));
@@ -84,7 +84,9 @@ public final class Machine {
         return directFaults;
     }
 
-    /** The daemon behind a UDP port. */
+    /**
+     * Returns the IKE daemon that listens on a UDP port, or null if there is none.
+     */
     @Nullable IkeDaemon daemon(int port) {
         if (relay.port() == port) {
             return relay;
@@ -116,17 +118,23 @@ public final class Machine {
         daemons().forEach(IkeDaemon::stop);
     }
 
-    /** No driver does wrong any more. */
+    /**
+     * Cancels all pending injected faults in the host's drivers.
+     */
     void mend() {
         faults().forEach(InjectedFaults::cease);
     }
 
-    /** Whether a driver said that it did what it did not, and that is not made up for yet. */
+    /**
+     * Returns whether any driver reported success for a change that is still not fully applied.
+     */
     public boolean isLying() {
         return faults().anyMatch(InjectedFaults::isLying);
     }
 
-    /** Whether that has not even been seen yet. */
+    /**
+     * Returns whether any driver falsely reported success and the node agent has not read that driver's state since.
+     */
     public boolean isUndetected() {
         return faults().anyMatch(InjectedFaults::isUndetected);
     }
@@ -141,12 +149,16 @@ public final class Machine {
                 directFaults);
     }
 
-    /** Whether routes and filter both say that they stand and do not: then nothing can close. */
+    /**
+     * Returns whether the route driver and the filter driver have both falsely reported success, in which case the host cannot fail closed.
+     */
     public boolean isBlindlyOpen() {
         return ip.faults().isLying() && filter.faults().isLying();
     }
 
-    /** Grows with every change to what packets meet here. */
+    /**
+     * Returns a counter that increases with every change to the host's kernel state or IKE SAs.
+     */
     public long changes() {
         return kernelChanges() + relay.changes() + (direct == null ? 0 : direct.changes());
     }
@@ -155,7 +167,9 @@ public final class Machine {
         return ip.changes() + filter.changes() + cni.changes() + paths.changes();
     }
 
-    /** What packets meet in the kernel. */
+    /**
+     * Returns a snapshot of the host's current routes and filter rules.
+     */
     public KernelTables tables() {
         var known = tables;
         long changes = kernelChanges();

@@ -6,7 +6,9 @@ import io.selvedge.sim.net.Timeline;
 import java.time.Instant;
 import java.time.InstantSource;
 
-/** The clocks of one machine: a wall clock that jumps and drifts, and one that only drifts. */
+/**
+ * The clocks of a simulated host: a wall clock that can jump and drift, and a monotonic clock that can only drift.
+ */
 public final class NodeClock implements InstantSource {
     private static final long BEGINNING = 1_767_225_600_000L;
 
@@ -30,13 +32,17 @@ public final class NodeClock implements InstantSource {
         perMille = wanted;
     }
 
-    /** Milliseconds that never jump. */
+    /**
+     * Returns the monotonic time in milliseconds, which is not affected by jumps of the wall clock.
+     */
     public long steadyMillis() {
         long passed = timeline.now() - read;
         return base + passed + passed * perMille / 1_000;
     }
 
-    /** As a node measures how long ago something was. */
+    /**
+     * Returns the monotonic time as an instant, which the node uses to measure elapsed time.
+     */
     Instant steady() {
         return Instant.ofEpochMilli(steadyMillis());
     }

@@ -14,7 +14,9 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** What a node has on its disk, in the files that ship. */
+/**
+ * The persistent storage of a simulated node, which runs the production file formats on in-memory disks.
+ */
 final class NodeStore {
     private static final String SEQUENCE = "sequence";
 
@@ -23,14 +25,18 @@ final class NodeStore {
     private @Nullable RecordFile file;
     private @Nullable SequenceFile versions;
 
-    /** The disk is full after so many bytes more. */
+    /**
+     * Makes the disk full after the given number of additional bytes. {@link Long#MAX_VALUE} removes the limit.
+     */
     void holdAtMost(long more) {
         boolean full = more != Long.MAX_VALUE;
         disk.holdAtMost(full ? disk.size() + more : more);
         sequenceDisk.holdAtMost(full ? sequenceDisk.size() + more : more);
     }
 
-    /** The process ends before one of its next operations on the disk. */
+    /**
+     * Schedules a crash of the node agent after the given number of disk operations.
+     */
     void endAfter(int operations) {
         disk.cutPowerAfter(operations);
     }
@@ -39,7 +45,9 @@ final class NodeStore {
         disk.keepPower();
     }
 
-    /** The process ended; with the power, what was not forced may be gone. */
+    /**
+     * Closes the store after the node agent has crashed. If the host lost power, data that was not synced may be lost.
+     */
     void close(boolean powerLost, RandomGenerator random) {
         file = null;
         versions = null;
@@ -52,17 +60,23 @@ final class NodeStore {
         }
     }
 
-    /** What it holds of records is gone. Of no process that runs. */
+    /**
+     * Erases all stored records. The node agent must not be running.
+     */
     void loseRecords() {
         disk = new MemoryDisk();
     }
 
-    /** Which versions were reserved is gone. Of no process that runs. */
+    /**
+     * Erases the reserved version numbers. The node agent must not be running.
+     */
     void loseReservations() {
         sequenceDisk = new MemoryDisk();
     }
 
-    /** Turns over bits of the files that hold records. */
+    /**
+     * Flips random bits in the record files.
+     */
     void rot(int bits, RandomGenerator random) throws IOException {
         for (int i = 0; i < bits; i++) {
             var names = List.copyOf(disk.list());
@@ -108,14 +122,14 @@ final class NodeStore {
 
     private RecordFile records() throws IOException {
         if (file == null) {
-            throw new IOException("the store is not open");
+            throw new IOException("the record file is not open");
         }
         return file;
     }
 
     private SequenceFile sequence() throws IOException {
         if (versions == null) {
-            throw new IOException("the store is not open");
+            throw new IOException("the sequence file is not open");
         }
         return versions;
     }

@@ -12,9 +12,7 @@ import io.selvedge.sim.world.Verdict.Leaked;
 import java.util.List;
 
 /**
- * The way of packets through kernels, tunnels and underlay, as they stand at this moment: filter of
- * the sender, its routes (a path that carries, else the relay, else unreachable), the associations
- * of both ends, the relay's filter, and the filter of the receiver.
+ * Traces a packet through the current state of the simulated hosts and network. The packet passes the sender's filter, the sender's routes (a healthy path, otherwise the relay, otherwise unreachable), the SAs at both ends, the filter of any relay, and the receiver's filter.
  */
 public final class Packets {
     private static final int HOPS_MAX = 4;
@@ -25,17 +23,23 @@ public final class Packets {
         this.machines = machines;
     }
 
-    /** What a node does with a packet that it sends or relays. */
+    /**
+     * The routing decision of a host for a packet that it sends or relays.
+     */
     sealed interface Egress {}
 
     record Through(IkeDaemon daemon, Sa sa) implements Egress {}
 
     record Stopped(String why) implements Egress {}
 
-    /** By the default route, in clear. */
+    /**
+     * The packet leaves the host unencrypted through the default route.
+     */
     record InClear() implements Egress {}
 
-    /** What would become now of a packet that a node sends. */
+    /**
+     * Returns what would happen to a packet that a node sends now, without changing any state.
+     */
     public Verdict send(int from, OverlayPacket packet) {
         return send(from, packet, false);
     }
@@ -45,7 +49,7 @@ public final class Packets {
         for (int hop = 0; hop < HOPS_MAX; hop++) {
             var machine = machines.get(at);
             if (!machine.isOn()) {
-                return new Dropped(at, "switched off");
+                return new Dropped(at, "the host is powered off");
             }
             switch (egress(machine, packet)) {
                 case InClear() -> {
@@ -57,7 +61,7 @@ public final class Packets {
                 case Through(var daemon, var sa) -> {
                     int next = landing(daemon, sa, packet, counts);
                     if (next < 0) {
-                        return new Dropped(at, "lost below the fabric, or the peer lacks the SA");
+                        return new Dropped(at, "the underlay has no route, or the peer lacks the SA");
                     }
                     at = next;
                 }
@@ -66,13 +70,15 @@ public final class Packets {
             if (tables.isLocal(packet.destination())) {
                 return tables.lets(packet)
                         ? new Delivered(hop == 0)
-                        : new Dropped(at, "filter of the receiver");
+                        : new Dropped(at, "rejected by the receiver's filter");
             }
         }
-        return new Dropped(at, "goes in circles");
+        return new Dropped(at, "routing loop");
     }
 
-    /** Whether an echo would be answered now. */
+    /**
+     * Returns whether an ICMP echo request would be answered now, without changing any state.
+     */
     public boolean answers(int from, IpAddress source, IpAddress to, boolean direct) {
         var kind = direct ? OverlayPacket.Kind.DIRECT_ECHO : OverlayPacket.Kind.ECHO;
         int target = holder(to);
@@ -82,10 +88,9 @@ public final class Packets {
     }
 
     /**
-     * Sends an echo that counts, as packets of a tunnel do.
-     *
-     * @param survives whether neither it nor its answer is lost on the way
-     * @return whether it is answered
+     * Sends an ICMP echo request that updates SA counters and NAT mappings, as real tunnel traffic does.
+     * @param survives whether both the request and the reply escape random packet loss
+     * @return whether the request is answered
      */
     boolean probe(int from, IpAddress source, IpAddress to, boolean direct, boolean survives) {
         var kind = direct ? OverlayPacket.Kind.DIRECT_ECHO : OverlayPacket.Kind.ECHO;
@@ -103,8 +108,7 @@ public final class Packets {
     }
 
     /**
-     * Whether a node sends a packet by an association that its peer will hold in a moment.
-     * Userspace ESP takes the newest, so there is nothing that anybody could decide.
+     * Returns whether a node would send a packet through an SA that its peer has not installed yet. Userspace ESP always uses the newest SA, so the node agent cannot prevent this brief loss.
      */
     public boolean isSettling(int at, OverlayPacket packet, long now, long oneWayMillis) {
         return egress(machines.get(at), packet) instanceof Through(_, var sa)
@@ -121,7 +125,9 @@ public final class Packets {
         return -1;
     }
 
-    /** The node at which a packet comes out of an association; negative when it does not. */
+    /**
+     * Returns the node that receives a packet sent through an SA, or a negative value if the packet is dropped.
+     */
     private int landing(IkeDaemon daemon, Sa sa, OverlayPacket packet, boolean counts) {
         if (counts) {
             daemon.countOut(sa, packet);
@@ -144,7 +150,7 @@ public final class Packets {
     Egress egress(Machine machine, OverlayPacket packet) {
         var tables = machine.tables();
         if (!tables.lets(packet)) {
-            return new Stopped("filter of a sender");
+            return new Stopped("rejected by the filter of the sender or relay");
         }
         var to = packet.destination();
         var direct = machine.direct();
@@ -163,7 +169,7 @@ public final class Packets {
                     path.device().equals(World.DEFAULTS.directDevice()) ? direct : machine.relay();
             var sa = daemon == null ? null : daemon.outbound(packet.source(), to);
             return sa == null || daemon == null
-                    ? new Stopped("a path without a tunnel")
+                    ? new Stopped("the path route has no tunnel")
                     : new Through(daemon, sa);
         }
         var relay = machine.relay().outbound(packet.source(), to);
@@ -171,10 +177,10 @@ public final class Packets {
             return new Through(machine.relay(), relay);
         }
         if (Machine.holds(tables.unreachable(), to)) {
-            return new Stopped("unreachable");
+            return new Stopped("unreachable route");
         }
         return tables.filtered() && Machine.holds(tables.guarded(), to)
-                ? new Stopped("the filter's last look")
+                ? new Stopped("rejected by the filter rule against unencrypted traffic")
                 : new InClear();
     }
 }

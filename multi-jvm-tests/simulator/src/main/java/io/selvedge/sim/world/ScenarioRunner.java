@@ -32,7 +32,9 @@ import io.selvedge.sim.scenario.ScenarioEvent.Start;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
-/** Makes happen in a world what its scenario says. */
+/**
+ * Applies the events of a scenario to a simulated fabric.
+ */
 public final class ScenarioRunner {
     private final World world;
     private final HostileNode misuser;
@@ -42,7 +44,9 @@ public final class ScenarioRunner {
         this.misuser = new HostileNode(world);
     }
 
-    /** Puts the whole scenario on the timeline. */
+    /**
+     * Schedules the start of every node and all scenario events in virtual time.
+     */
     public void begin() {
         var timeline = world.timeline();
         var members = world.scenario().members();
@@ -55,9 +59,12 @@ public final class ScenarioRunner {
         }
     }
 
-    /** Faults stop: what was cut is mended, and what was off is switched on. */
+    /**
+     * Stops all faults: restores all links, clears driver and disk faults, and starts the stopped nodes.
+     * @param loss the packet loss rate that remains on all links, from 0 to 1
+     */
     public void heal(double loss) {
-        world.trace(0, () -> "faults stop");
+        world.trace(0, () -> "all faults stopped");
         world.underlay().mendAll();
         world.links(world.scenario().links().onlyLosing(loss));
         for (var node : world.nodes()) {
@@ -71,7 +78,7 @@ public final class ScenarioRunner {
     }
 
     private void perform(ScenarioEvent act) {
-        world.trace(0, () -> "ACT " + act);
+        world.trace(0, () -> "EVENT " + act);
         switch (act) {
             case Cut(_, var from, var to, var both) -> cut(from, to, both);
             case Mend(_, var from, var to, var both) -> mend(from, to, both);

@@ -31,8 +31,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What people want of the fabric, and the authority that makes records of it. The authority's
- * journal outlives the process of the node that it runs on.
+ * The desired state of a simulated fabric, and the authority that turns it into signed records. The authority's journal survives a crash of the node on which it runs.
  */
 public final class SimAuthority {
     static final String CLUSTER = "sim";
@@ -98,12 +97,16 @@ public final class SimAuthority {
         keys.put(name(node), new NodeKeys(notary.signer(node).key(), SimNode.ikeKey(node)));
     }
 
-    /** Lets all have a second range for pods, or takes it back. */
+    /**
+     * Adds a second pod CIDR to the fabric, or removes it again.
+     */
     void podsOfAll(boolean more) {
         fabric = more ? fabric("10.244.0.0/16", "10.247.0.0/16") : fabric("10.244.0.0/16");
     }
 
-    /** The same for one node, unless nobody wants it any more. */
+    /**
+     * Adds a second pod CIDR to a node, or removes it again. Does nothing if the node has been removed.
+     */
     void podsOf(int node, boolean more) {
         var first = "10.244." + node + ".0/24";
         var pods = more ? cidrs(first, "10.244." + (100 + node) + ".0/24") : cidrs(first);
@@ -138,24 +141,32 @@ public final class SimAuthority {
         communities.forEach(each -> each.remove(node));
     }
 
-    /** True when these are others than before. */
+    /**
+     * Sets the desired services and returns whether they have changed.
+     */
     boolean want(SortedMap<String, Intent.ServiceIntent> wanted) {
         boolean news = !wanted.equals(services);
         services = wanted;
         return news;
     }
 
-    /** Whether the node is wanted still. */
+    /**
+     * Returns whether a node is still part of the desired state.
+     */
     public boolean wants(int node) {
         return nodes.containsKey(name(node));
     }
 
-    /** Whether the pods of two edges are to reach each other. */
+    /**
+     * Returns whether two edges share a Community, so that their pods should reach each other.
+     */
     public boolean share(int a, int b) {
         return communities.stream().anyMatch(each -> each.contains(a) && each.contains(b));
     }
 
-    /** What is new since the last time. */
+    /**
+     * Passes the desired state to the authority and returns the records that it has signed since the previous call.
+     */
     List<SignedRecord> decide() {
         var wanted = new TreeMap<String, CommunityIntent>();
         for (int i = 0; i < communities.size(); i++) {
@@ -170,9 +181,9 @@ public final class SimAuthority {
                     new IntentReconciler.Wish(
                             new Intent(fabric, nodes, wanted, services), keys, new TreeSet<>()));
         } catch (IntentReconciler.Unanswered told) {
-            // What was decided before the journal failed is published all the same.
+            // Records that were signed before the journal failed are still published.
         } catch (InterruptedException never) {
-            throw new IllegalStateException("entities in memory answer at once", never);
+            throw new IllegalStateException("unexpected interrupt: in-memory entities never block", never);
         }
         var fresh =
                 authority.since(read).stream()
@@ -187,7 +198,9 @@ public final class SimAuthority {
         return fresh;
     }
 
-    /** Lets the journal fail, so many times. */
+    /**
+     * Makes the next {@code times} writes to the authority's journal fail.
+     */
     void failNext(int times) {
         entities.failNext(times);
     }
@@ -196,7 +209,9 @@ public final class SimAuthority {
         return List.copyOf(published.values());
     }
 
-    /** What the authority ever published, in that order. */
+    /**
+     * Returns every record that the authority has published, oldest first.
+     */
     public List<SignedRecord> decided() {
         return Collections.unmodifiableList(decided);
     }

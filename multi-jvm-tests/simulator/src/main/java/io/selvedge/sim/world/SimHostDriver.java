@@ -24,7 +24,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Lets the reconciler and the path keeper work on a machine when their actors would. */
+/**
+ * Runs the production reconciler and path controller on a simulated host, in place of the actors that normally run them.
+ */
 final class SimHostDriver {
     private static final long LOOK_MILLIS = 1_000;
 
@@ -107,7 +109,9 @@ final class SimHostDriver {
         }
     }
 
-    /** Operations given to the machine so far. */
+    /**
+     * Returns the number of operations applied to the host so far.
+     */
     long operations() {
         return ledger.entries().values().stream().mapToLong(OperationLedger.Entry::count).sum();
     }
@@ -134,14 +138,14 @@ final class SimHostDriver {
             boolean whole = reconciler.reconcile(pass.plan(), pass.kind() == Pass.DRIFT);
             sayWhatWasDone();
             if (!whole) {
-                node.world().trace(node.number(), () -> "a part of the machine fails");
+                node.world().trace(node.number(), () -> "failed to apply part of the plan");
                 core.accept(new NodeInput.MachineHoldsPart(pass.plan()));
                 return;
             }
             node.world().witness().reached(node, pass.plan());
             core.accept(new NodeInput.MachineHolds(pass.plan()));
         } catch (IOException failed) {
-            node.world().trace(node.number(), () -> "machine fails: " + failed.getMessage());
+            node.world().trace(node.number(), () -> "failed to apply the plan: " + failed.getMessage());
             core.accept(new NodeInput.MachineFailed());
         }
     }
@@ -161,7 +165,9 @@ final class SimHostDriver {
         paths.doubt(peer);
     }
 
-    /** A second went by; and so on. */
+    /**
+     * Runs the path controller's periodic work and schedules the next run in one second.
+     */
     void tick() {
         paths.tick();
         lookAtPaths();
@@ -204,7 +210,7 @@ final class SimHostDriver {
             sayWhatWasDone();
             node.world().witness().looked(node, kept);
         } catch (IOException failed) {
-            node.world().trace(node.number(), () -> "paths fail: " + failed.getMessage());
+            node.world().trace(node.number(), () -> "failed to reconcile paths: " + failed.getMessage());
         }
     }
 
@@ -212,7 +218,7 @@ final class SimHostDriver {
         long operations = operations();
         if (operations != said) {
             said = operations;
-            node.world().trace(node.number(), () -> "machine: " + causes());
+            node.world().trace(node.number(), () -> "host operations: " + causes());
         }
     }
 

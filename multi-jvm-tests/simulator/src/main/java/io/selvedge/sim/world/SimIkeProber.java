@@ -8,7 +8,9 @@ import io.selvedge.sim.ike.IkePacket;
 import io.selvedge.sim.net.UdpEndpoint;
 import java.util.function.Consumer;
 
-/** Knocks over the underlay, from a port of its own. */
+/**
+ * Sends IKE probes over the simulated underlay from a dedicated UDP port.
+ */
 final class SimIkeProber implements IkeProber {
     static final int PORT = 4_999;
 
@@ -25,7 +27,9 @@ final class SimIkeProber implements IkeProber {
         return this;
     }
 
-    /** A daemon answered, from where it was knocked at. */
+    /**
+     * Handles the reply of an IKE daemon to a probe.
+     */
     void receive(IkeProbe door) {
         answered.accept(door);
     }

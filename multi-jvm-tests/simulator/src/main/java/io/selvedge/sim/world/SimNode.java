@@ -24,9 +24,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node: a machine, a disk, clocks, and now and then a process that runs the code that ships. The
- * process may end before any step; what it left on the machine and on the disk is what the next one
- * finds.
+ * A simulated node: a host, a disk, clocks and, while it is running, a node agent that executes the production code. The agent can crash before any step. The next agent then finds the state that was left on the host and on the disk.
  */
 public final class SimNode {
     private final World world;
@@ -101,22 +99,30 @@ public final class SimNode {
         return random;
     }
 
-    /** Whether its process runs. */
+    /**
+     * Returns whether the node agent is running.
+     */
     public boolean isOn() {
         return process != null;
     }
 
-    /** The process; null when none runs. */
+    /**
+     * Returns the running node agent, or null if it is not running.
+     */
     public @Nullable SimProcess process() {
         return process;
     }
 
-    /** The fabric plane of the process; null when none runs, or its disk failed it. */
+    /**
+     * Returns the node's record replica, or null if the agent is not running or the replica is restarting after a disk failure.
+     */
     public @Nullable RecordReplica fabric() {
         return process == null ? null : process.fabric();
     }
 
-    /** Switches the machine on if it is off, and begins a process. */
+    /**
+     * Starts the node agent unless it is already running, and powers on the host if necessary.
+     */
     void start() {
         if (isOn()) {
             return;
@@ -129,13 +135,15 @@ public final class SimNode {
             known = world.cloud().enrolment(number);
             enrolment = known;
         }
-        world.trace(number, () -> "process starts");
+        world.trace(number, () -> "node agent started");
         var begun = new SimProcess(this, known);
         process = begun;
         guarded(begun::start);
     }
 
-    /** The process ends some steps from now; one that rests takes a step within a second. */
+    /**
+     * Schedules a crash of the node agent after a number of steps. An idle agent takes a step within one second.
+     */
     void crashAfter(int steps, boolean reboot) {
         if (isOn()) {
             rebootsWhenCrashed = reboot;
@@ -145,7 +153,9 @@ public final class SimNode {
         }
     }
 
-    /** Undoes {@link #crashAfter}, if the process has not ended yet. */
+    /**
+     * Cancels a crash scheduled by {@link #crashAfter}, if it has not happened yet.
+     */
     void endNoMore() {
         fuse.putOut();
         store.endNoMore();
@@ -153,7 +163,7 @@ public final class SimNode {
 
     private void die() {
         boolean reboot = rebootsWhenCrashed;
-        world.trace(number, () -> reboot ? "machine reboots" : "process crashes");
+        world.trace(number, () -> reboot ? "host lost power" : "node agent crashed");
         process = null;
         fuse.putOut();
         machine.daemons().forEach(IkeDaemon::forgetListeners);
@@ -165,7 +175,9 @@ public final class SimNode {
         }
     }
 
-    /** The machine goes off, and its disk with it. */
+    /**
+     * Erases the node's disk, and powers off the host if the node agent is running.
+     */
     void loseDisk() {
         if (isOn()) {
             rebootsWhenCrashed = true;
@@ -177,7 +189,9 @@ public final class SimNode {
         world.witness().lostDisk(this);
     }
 
-    /** Bits turn over on a disk that nobody reads. */
+    /**
+     * Flips random bits on the node's disk. Does nothing while the node agent is running.
+     */
     void rot(int bits) {
         if (!isOn()) {
             try {
@@ -198,7 +212,9 @@ public final class SimNode {
         }
     }
 
-    /** Does something as the process; it may end on the way. */
+    /**
+     * Runs an action as part of the node agent, and handles a simulated crash during the action.
+     */
     private void guarded(Runnable what) {
         try {
             what.run();
@@ -207,7 +223,9 @@ public final class SimNode {
         }
     }
 
-    /** Does something as this very process, later; not when it has ended by then. */
+    /**
+     * Schedules an action for the current node agent process. The action is skipped if that process has crashed by then.
+     */
     void later(long millis, Runnable what) {
         var mine = process;
         if (mine != null) {
@@ -222,12 +240,16 @@ public final class SimNode {
         }
     }
 
-    /** Lets the authority beside it publish what is new. */
+    /**
+     * Passes new records to the node agent from the authority that runs on this node.
+     */
     void publish(List<SignedRecord> records) {
         later(1, () -> with(running -> running.publish(records)));
     }
 
-    /** A control datagram has arrived for one of the node's addresses. */
+    /**
+     * Delivers a gossip datagram that has arrived for one of the node's addresses.
+     */
     void receive(int from, IpAddress source, Bytes datagram) {
         with(running -> running.receive(from, source, datagram));
     }
@@ -255,7 +277,9 @@ public final class SimNode {
         }
     }
 
-    /** What the process holds; nothing when none runs. */
+    /**
+     * Returns the records of the running node agent, or an empty set if its replica is not running.
+     */
     public RecordSet held() {
         var running = fabric();
         return running == null ? new RecordSet() : running.records();

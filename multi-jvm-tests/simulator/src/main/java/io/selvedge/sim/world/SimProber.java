@@ -12,11 +12,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Probes by asking whether an echo would be answered now; each may be lost on its way. As seldom
- * and as fast as the real one.
+ * Simulates ICMP probing by tracing echo packets through the simulated network, where each probe can be lost. It uses the same probe intervals as the real prober.
  */
 final class SimProber implements Prober {
-    /** Between two probes while all is well: of a path, and of one of several connectors. */
+    /**
+     * The interval between probes of a healthy path. The next constant is the interval for comparing several connectors.
+     */
     static final long PATH_MILLIS = 2_000;
 
     static final long CONNECTOR_MILLIS = 400;

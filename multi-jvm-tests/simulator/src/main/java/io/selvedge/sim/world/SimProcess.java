@@ -19,16 +19,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The process of a node: drives the {@link NodeCore} that ships, as its guardian does. What one
- * part is to do because of another it does in an event of its own, as if by a mailbox. Ends with
- * the process.
+ * A simulated node agent process, which drives the production {@link NodeCore} as the guardian actor does. Work that one component triggers in another runs as a separate event, as if it went through a mailbox. A crash discards the instance.
  */
 public final class SimProcess {
     private static final Duration INTERVAL = Duration.ofSeconds(30);
     private static final Backoff BACKOFF =
             Backoff.between(Duration.ofMillis(500), Duration.ofSeconds(30));
 
-    /** How often the authority asks what people want, though nobody said that it changed. */
+    /**
+     * The interval at which the authority rereads the desired state without a change notification.
+     */
     private static final long AUTHORITY_MILLIS = 60_000;
 
     private final SimNode node;
@@ -53,32 +53,44 @@ public final class SimProcess {
         publishAgain();
     }
 
-    /** The fabric plane; null while it starts again, because its disk failed it. */
+    /**
+     * Returns the record replica, or null while it is restarting after a disk failure.
+     */
     @Nullable RecordReplica fabric() {
         return fabric.fabric();
     }
 
-    /** The own address that datagrams are sent from; null while there is none. */
+    /**
+     * Returns the local address from which gossip datagrams are sent, or null if no socket is bound.
+     */
     @Nullable IpAddress bound() {
         return fabric.bound();
     }
 
-    /** The plan of what is believed. */
+    /**
+     * Returns the plan computed from the node's current view, or null if there is no plan yet.
+     */
     public @Nullable Plan planned() {
         return core.planned();
     }
 
-    /** The plan that the machine was last brought to. */
+    /**
+     * Returns the plan that was last applied to the host, or null if no plan has been applied yet.
+     */
     public @Nullable Plan held() {
         return core.held();
     }
 
-    /** Operations given to the machine so far. */
+    /**
+     * Returns the number of operations applied to the host so far, including service rule updates.
+     */
     public long operations() {
         return machine.operations() + services.operations();
     }
 
-    /** Its drivers do not answer for a while. */
+    /**
+     * Blocks reconciliation for the given number of milliseconds, as if the drivers hung.
+     */
     void hang(long millis) {
         machine.hang(millis);
     }
@@ -103,7 +115,9 @@ public final class SimProcess {
         machine.bound(from, binding);
     }
 
-    /** The authority beside it has published. */
+    /**
+     * Passes records to the node core from the authority that runs on this node.
+     */
     void publish(List<SignedRecord> records) {
         happened(new NodeInput.Published(records));
     }
@@ -144,7 +158,7 @@ public final class SimProcess {
             case NodeEffect.KeepServices news -> services.keep(news);
             case NodeEffect.Say(var payload) -> input(new FabricInput.Said(payload));
             case NodeEffect.Join _ -> beginAuthority();
-            case NodeEffect.Believe _, NodeEffect.Note _ -> {} // nobody here takes reports
+            case NodeEffect.Believe _, NodeEffect.Note _ -> {} // Reports are not simulated.
         }
     }
 
@@ -163,7 +177,9 @@ public final class SimProcess {
                 });
     }
 
-    /** The authority begins once the connector has an address, and says all that stands. */
+    /**
+     * Starts the authority on node 0 once that node has a fabric address, and publishes all current records.
+     */
     private void beginAuthority() {
         if (node.number() == 0 && !hasAuthority) {
             hasAuthority = true;

@@ -19,8 +19,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives {@link RecordReplica} with a disk and a socket. When the disk fails it starts again from
- * what is there, as its actor does: without a socket, and knowing no neighbours until it is told.
+ * Runs the production {@link RecordReplica} with a simulated disk and socket. After a disk failure it restarts from the stored records, as the real actor does. It then has no socket and no neighbors until the node core provides them again.
  */
 final class SimReplicaDriver {
     private static final long TICK_MILLIS = GossipSettings.DEFAULT.tick().toMillis();
@@ -31,7 +30,9 @@ final class SimReplicaDriver {
     private final List<SignedRecord> enrolment;
     private final Consumer<NodeInput> core;
 
-    /** What it was told while it was starting again. */
+    /**
+     * The inputs that arrived while the replica was restarting.
+     */
     private final Deque<FabricInput> waiting = new ArrayDeque<>();
 
     private @Nullable RecordReplica fabric;
@@ -45,12 +46,16 @@ final class SimReplicaDriver {
         this.core = core;
     }
 
-    /** Null while it starts again. */
+    /**
+     * Returns the record replica, or null while it is restarting.
+     */
     @Nullable RecordReplica fabric() {
         return fabric;
     }
 
-    /** The own address that datagrams are sent from; null without a socket. */
+    /**
+     * Returns the local address from which gossip datagrams are sent, or null if no socket is bound.
+     */
     @Nullable IpAddress bound() {
         return bound;
     }
@@ -100,7 +105,9 @@ final class SimReplicaDriver {
         }
     }
 
-    /** Does what follows from an input, now or once it has started again. */
+    /**
+     * Processes an input immediately, or queues it if the replica is restarting.
+     */
     void input(FabricInput input) {
         if (fabric == null) {
             waiting.add(input);
@@ -109,7 +116,9 @@ final class SimReplicaDriver {
         }
     }
 
-    /** A datagram has come for the node's address. */
+    /**
+     * Processes a gossip datagram that has arrived for the node's address.
+     */
     void receive(int from, IpAddress source, Bytes datagram) {
         var running = fabric;
         if (running != null && bound != null) {
@@ -143,7 +152,7 @@ final class SimReplicaDriver {
                 fabric.settle();
             }
         } catch (IOException failed) {
-            world.trace(node.number(), () -> "disk fails: " + failed.getMessage());
+            world.trace(node.number(), () -> "disk operation failed: " + failed.getMessage());
             restart();
         }
     }
@@ -155,7 +164,7 @@ final class SimReplicaDriver {
             case FabricEffect.Store(var records) -> {
                 records.forEach(this::noteOwn);
                 store.append(records);
-                world.trace(node.number(), () -> "stores " + records);
+                world.trace(node.number(), () -> "stored " + records);
                 world.witness().stored(node, records);
             }
             case FabricEffect.Forget(var records) -> {
@@ -173,13 +182,15 @@ final class SimReplicaDriver {
             case FabricEffect.Refused(var from, var cause, var detail) ->
                     world.trace(
                             node.number(),
-                            () -> "refuses from " + from + ", " + cause + ": " + detail);
+                            () -> "rejected input from " + from + ", " + cause + ": " + detail);
             case FabricEffect.DuplicateIdentity(var seen) ->
-                    alarm("takes itself for doubled, at version " + seen);
+                    alarm("wrongly reported a duplicate of its identity at version " + seen);
         }
     }
 
-    /** What it signs counts as signed once it rests on a disk, from which it may be sent. */
+    /**
+     * Registers a record that this node has signed. The record counts as signed only when it is written to disk, because it cannot be sent earlier.
+     */
     private void noteOwn(SignedRecord record) {
         if (record.header().writer().equals(node.signer().key())) {
             world.notary().note(record);

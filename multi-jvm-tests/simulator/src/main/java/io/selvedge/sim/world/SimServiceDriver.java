@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the service keeper work when its actor would, and probes peers as the actor of health does.
+ * Runs the production service controller on a simulated node and probes the node's peers, in place of the service and health actors.
  */
 final class SimServiceDriver {
     private static final long PROBE_MILLIS = 1_000;
@@ -53,7 +53,9 @@ final class SimServiceDriver {
         return ledger.entries().values().stream().mapToLong(OperationLedger.Entry::count).sum();
     }
 
-    /** Worlds without services spend nothing on them. */
+    /**
+     * Passes a service update to the controller. Nothing runs until the first service exists, so that scenarios without services stay fast.
+     */
     void keep(NodeEffect.KeepServices news) {
         if (told == null && news.services().isEmpty()) {
             return;

@@ -12,7 +12,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Punches, and asks for mappings, over the underlay. Nothing goes by TCP here. */
+/**
+ * Simulates NAT traversal over the underlay: UDP hole punching and STUN binding requests. TCP encapsulation is not simulated.
+ */
 final class SimTraversal implements Traversal {
     private static final int STUN_PORT = 3478;
     private static final int BYTES = 60;
@@ -21,7 +23,9 @@ final class SimTraversal implements Traversal {
     private Consumer<StunResult> reflected = _ -> {};
     private Set<IpAddress> askers = Set.of();
 
-    /** A question, or with what was seen its answer. */
+    /**
+     * A simulated STUN binding message: a request if {@code seen} is null, otherwise a response with the observed endpoint.
+     */
     record Binding(@Nullable UdpEndpoint seen) {}
 
     private record Keepalive() {}

@@ -13,7 +13,9 @@ import io.selvedge.replication.record.SignedRecord;
 import io.selvedge.replication.record.Signer;
 import java.util.List;
 
-/** The offline root of a simulated fabric, and the one authority that it trusts. */
+/**
+ * The offline root key of a simulated fabric, its only authority, and the trust bundle that links them.
+ */
 record SimTrustRoot(RecordKey root, Signer authority, SignedRecord bundle) {
     private static final int ROOT = 10_000;
     private static final int AUTHORITY = 10_001;

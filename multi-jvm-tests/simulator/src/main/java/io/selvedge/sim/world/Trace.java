@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The last things that happened in a world, one readable line each. */
+/**
+ * A bounded log of the most recent events and messages in a simulation, with one readable line for each.
+ */
 public final class Trace {
     private static final int MESSAGES = 40;
 
@@ -16,7 +18,8 @@ public final class Trace {
     private final int most;
 
     /**
-     * @param most how many lines are kept; zero: nothing is, and no words are made
+     * Creates an empty event trace.
+     * @param most the number of lines to retain; zero disables tracing, so that no text is formatted
      */
     public Trace(int most) {
         this.most = most;
@@ -31,7 +34,9 @@ public final class Trace {
         }
     }
 
-    /** Notes a message that arrived. */
+    /**
+     * Adds a delivered gossip message to the sequence diagram.
+     */
     public void message(int from, int to, Supplier<String> what) {
         if (most > 0 && from >= 0) {
             messages.add("    n%d->>n%d: %s".formatted(from, to, what.get()));
@@ -41,7 +46,9 @@ public final class Trace {
         }
     }
 
-    /** The last messages, as a mermaid sequence diagram. */
+    /**
+     * Returns the most recent messages as a Mermaid sequence diagram.
+     */
     public List<String> diagram() {
         var diagram = new ArrayList<>(List.of("```mermaid", "sequenceDiagram"));
         diagram.addAll(messages);

@@ -2,17 +2,23 @@
 // Copyright the Selvedge authors
 package io.selvedge.sim.world;
 
-/** What becomes of a packet. */
+/**
+ * The result of tracing a packet through the simulated fabric: delivered, dropped or leaked.
+ */
 public sealed interface Verdict {
     /**
-     * It arrives.
-     *
-     * @param direct whether no third node saw it
+     * The packet reaches its destination.
+     * @param direct whether the packet arrived without passing through a relay
      */
     record Delivered(boolean direct) implements Verdict {}
 
+/**
+     * The packet is dropped at the given node.
+     */
     record Dropped(int node, String why) implements Verdict {}
 
-    /** It leaves a node outside of any tunnel. Never to happen. */
+    /**
+     * The packet leaves a node unencrypted, outside any tunnel. This must never happen.
+     */
     record Leaked(int node) implements Verdict {}
 }

@@ -19,9 +19,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pods that really run, and what an API server knows of them: it hears only of nodes that reach
- * the cloud, and takes the pods of others for not ready after a while. Service 0 goes to the
- * nearest, 1 to all alike, 2 by hints for nodes.
+ * Simulates the running pods and the Kubernetes API server's knowledge of them. The API server gets updates only from nodes that can reach the cloud, and marks the pods of other nodes as not ready after a grace period. Service 0 prefers the nearest pods, service 1 balances evenly, and service 2 uses node hints.
  */
 public final class Workloads {
     private static final String NAMESPACE = "sim";
@@ -32,7 +30,9 @@ public final class Workloads {
     private final SortedMap<Integer, Kubelet> kubelets = new TreeMap<>();
     private final SortedSet<Integer> services = new TreeSet<>();
 
-    /** Addresses by service. */
+    /**
+     * The pod addresses of one node by service, both as they actually are and as last reported to the API server.
+     */
     private static final class Kubelet {
         private final SortedMap<Integer, IpAddress> running = new TreeMap<>();
         private SortedMap<Integer, IpAddress> reported = new TreeMap<>();
@@ -60,7 +60,9 @@ public final class Workloads {
                 80);
     }
 
-    /** The address of a node's pod of a service; null when it has none. */
+    /**
+     * Returns the address of a node's pod for a service, or null if the node has no such pod.
+     */
     public @Nullable IpAddress address(int node, int service) {
         var kubelet = kubelets.get(node);
         return kubelet == null ? null : kubelet.running.get(service);
@@ -85,7 +87,9 @@ public final class Workloads {
         }
     }
 
-    /** All its pods come back with other addresses. */
+    /**
+     * Restarts all pods of a node with different addresses.
+     */
     void reboot(int node) {
         services.stream()
                 .filter(service -> address(node, service) != null)

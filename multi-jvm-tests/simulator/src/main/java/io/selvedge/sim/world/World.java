@@ -26,8 +26,7 @@ import java.util.SplittableRandom;
 import java.util.function.Supplier;
 
 /**
- * A whole fabric in one thread: its nodes, the network below them, the cloud, and the time that
- * they share. All chance comes from the scenario's seed.
+ * A complete simulated fabric that runs on one thread: the nodes, the underlay network, the authority and the shared virtual clock. All randomness derives from the scenario's seed.
  */
 public final class World {
     static final HostConfig DEFAULTS =
@@ -44,12 +43,13 @@ public final class World {
                     false,
                     List.of());
 
-    /** The UDP port of what is announced on a LAN. */
+    /**
+     * The UDP port for LAN announcements.
+     */
     private static final int LAN_PORT = 7947;
 
     /**
-     * How often a packet is relayed, with its doubles: connectors whose records differ pass it to
-     * and fro.
+     * The maximum number of times that a packet and its duplicates are relayed. Connectors with inconsistent records could otherwise pass a packet back and forth forever.
      */
     private static final int TTL = 8;
 
@@ -98,7 +98,9 @@ public final class World {
         cloud.decide();
     }
 
-    /** Lets somebody watch. */
+    /**
+     * Sets the observer that checks the invariants of this simulation.
+     */
     public void witness(InvariantObserver wanted) {
         witness = wanted;
     }
@@ -127,7 +129,9 @@ public final class World {
         return trusted.root();
     }
 
-    /** The key of the one authority. */
+    /**
+     * Returns the public key of the fabric's only authority.
+     */
     public RecordKey authority() {
         return trusted.authority().key();
     }
@@ -152,7 +156,9 @@ public final class World {
         return packets;
     }
 
-    /** By number. */
+    /**
+     * Returns the simulated nodes, indexed by node number.
+     */
     public List<SimNode> nodes() {
         return nodes;
     }
@@ -180,12 +186,16 @@ public final class World {
         return 2L * links.delayMillis() + 2;
     }
 
-    /** Notes what happens, for people; the words are only made when somebody will read them. */
+    /**
+     * Adds a line to the event trace. The text is computed only if tracing is enabled.
+     */
     public void trace(int node, Supplier<String> what) {
         trace.add(timeline.now(), node, what);
     }
 
-    /** Lets one event happen that does not lie beyond {@code limit}; false when none did. */
+    /**
+     * Runs the next event if it is due at or before {@code limit}, and notifies the observer. Returns false if no event was due.
+     */
     public boolean step(long limit) {
         boolean happened = timeline.step(limit);
         if (happened) {
@@ -194,7 +204,9 @@ public final class World {
         return happened;
     }
 
-    /** Sends a packet on its way from a node that made it or relays it. */
+    /**
+     * Routes and sends a packet that a node has created or is relaying.
+     */
     void forward(int node, OverlayPacket packet) {
         var machine = nodes.get(node).machine();
         if (!machine.isOn()) {
@@ -203,16 +215,18 @@ public final class World {
         switch (packets.egress(machine, packet)) {
             case Packets.Through(var daemon, var sa) -> daemon.send(sa, packet);
             case Packets.Stopped(var why) ->
-                    trace(node, () -> "drops a packet to " + packet.destination() + ": " + why);
+                    trace(node, () -> "dropped a packet to " + packet.destination() + ": " + why);
             case Packets.InClear _ ->
                     throw new InvariantViolation(
                             "fail closed",
-                            "node %d sends a packet to %s in clear"
+                            "node %d sent a packet to %s unencrypted"
                                     .formatted(node, packet.destination()));
         }
     }
 
-    /** The authority decides anew, if the node that it runs on does. */
+    /**
+     * Makes the authority process the changed desired state, if the node that hosts the authority is running.
+     */
     void intentChanged() {
         var connector = nodes.getFirst();
         if (connector.isOn()) {
@@ -252,7 +266,9 @@ public final class World {
         }
     }
 
-    /** A bit may flip inside a tunnel too, in the memory of a machine. */
+    /**
+     * Handles an incoming ESP packet. Corruption is applied to the decrypted payload, which simulates a bit flip in a host's memory.
+     */
     private void receive(
             SimNode node, int port, UdpEndpoint from, IkePacket.Esp esp, boolean corrupt) {
         var daemon = node.machine().daemon(port);
@@ -275,7 +291,9 @@ public final class World {
         }
     }
 
-    /** The words of a datagram, for people. */
+    /**
+     * Returns a readable description of a gossip datagram for the event trace.
+     */
     private static String said(Bytes datagram) {
         try {
             var message = SignedDatagram.parse(datagram).message((_, _, _) -> true);

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * A simulated fabric: nodes that run the code that ships on simulated machines, disks, clocks and
- * networks. {@link io.selvedge.sim.world.World} is the way in.
+ * A simulated fabric whose nodes run the production code on simulated hosts, disks, clocks and networks. The entry point is {@link io.selvedge.sim.world.World}.
  */
 @NullMarked
 package io.selvedge.sim.world;

@@ -21,7 +21,9 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** O8: fifty edges and their connector are replaced one at a time, and no ping is lost. */
+/**
+ * Simulates a rolling update that restarts 50 edges and their connector one at a time, and checks that no ping is lost.
+ */
 @Tag("slow")
 class RollSimulation {
     private static final int EDGES = 50;
@@ -47,7 +49,7 @@ class RollSimulation {
             ping(node, AWAY_MILLIS);
         }
         System.out.printf(
-                "FIGURE %d simulated edges rolled: 0 of %d pings lost, in %d s of their time and %d s of ours%n",
+                "FIGURE rolling update of %d simulated edges: 0 of %d pings lost," + " in %d s of simulated time and %d s of real time%n",
                 EDGES, pings, (now - BEGIN) / 1_000, (System.nanoTime() - began) / 1_000_000_000);
     }
 
@@ -57,7 +59,7 @@ class RollSimulation {
             for (int peer = 0; peer <= EDGES; peer++) {
                 if (peer != node && (peer == 0 || node == 0 || world.cloud().share(node, peer))) {
                     assertThat(List.of(send(node, peer), send(peer, node)))
-                            .as("between %d and %d at %d", node, peer, now)
+                            .as("ping between nodes %d and %d at %d ms", node, peer, now)
                             .allMatch(Verdict.Delivered.class::isInstance);
                     pings++;
                 }
@@ -71,11 +73,13 @@ class RollSimulation {
 
     private void runUntil(long millis) {
         while (world.step(millis)) {
-            // the world goes on
+            // each step advances the simulation
         }
     }
 
-    /** Sites of two behind NAT, so that a Community has direct paths and relayed ones. */
+    /**
+     * Returns a scenario with two edges per site behind NAT, so that each Community has both direct and relayed paths.
+     */
     private static Scenario scenario() {
         var sites = new ArrayList<>(List.of(new SiteSpec(0, false)));
         var members = new ArrayList<>(List.of(new Member(0, true, 0)));

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** Tests of the parts that measure. */
+/**
+ * Tests of the components of the scale simulator.
+ */
 @NullMarked
 package io.selvedge.sim.scale;
 

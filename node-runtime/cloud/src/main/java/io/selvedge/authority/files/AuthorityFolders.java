@@ -9,22 +9,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The folders of an authority.
- *
- * @param intent manifests, only read
- * @param registrations keys of nodes, only read
- * @param state the authority's own: its journal, its keys, and the last good manifests
- * @param cluster the Kubernetes cluster that says in place of manifests what is wanted; null for
- *     none
+ * The directories that an authority uses.
+ * @param intent the directory of manifests, which the authority only reads
+ * @param registrations the directory of registered node keys, which the authority only reads
+ * @param state the authority's own directory, with its journal, its keys and the last valid manifests
+ * @param cluster the Kubernetes cluster that supplies the desired state instead of manifest files, or null
  */
 public record AuthorityFolders(
         Path intent, Path registrations, Path state, @Nullable ClusterSource cluster) {
     /**
-     * A cluster that is asked.
-     *
-     * @param kinds what it is asked for
-     * @param removalLimit the part of its objects, from 0 to 1, that may be gone at once before
-     *     somebody has to confirm it
+     * A Kubernetes cluster that supplies the desired state.
+     * @param kinds the kinds of object to watch
+     * @param removalLimit the fraction of objects, from 0 to 1, that may be deleted at once without confirmation by an operator
      */
     public record ClusterSource(ApiAccess access, Set<IntentKind> kinds, double removalLimit) {}
 
@@ -34,25 +30,35 @@ public record AuthorityFolders(
 
     public static final String KEY_FILE = "authority.key";
 
-    /** The CA of the nodes' certificates. */
+    /**
+     * The file name of the private key of the CA that signs node certificates.
+     */
     public static final String CA_KEY = "ca.key";
 
     public static final String CA_CERTIFICATE = "ca.crt";
 
-    /** The root's word that the key is to be believed, for nodes that are enrolled. */
+    /**
+     * The file name of the root-signed trust bundle that authorizes the authority's key. Nodes receive the bundle when they enroll.
+     */
     public static final String TRUST_FILE = "trust";
 
-    /** The manifests that count while others are refused. */
+    /**
+     * Returns the file with the last valid manifests, which stay in effect while newer ones are rejected.
+     */
     public Path lastGood() {
         return state.resolve("last-good-manifests");
     }
 
-    /** Who has yet to be seen carrying a change. */
+    /**
+     * Returns the file that lists the nodes that have not yet confirmed a change.
+     */
     public Path awaited() {
         return state.resolve("awaited");
     }
 
-    /** How far the Kubernetes cluster had come when all that it said counted. */
+    /**
+     * Returns the file with the Kubernetes resource version at which all objects were last accepted.
+     */
     public Path clusterVersion() {
         return state.resolve("kubernetes-version");
     }

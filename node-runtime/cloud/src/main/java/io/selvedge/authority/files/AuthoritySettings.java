@@ -16,17 +16,19 @@ import java.util.EnumSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that only cloud nodes read, documented in {@code reference.conf} with the others.
- *
- * @param journal where the authority's journal lies
- * @param key the file of the authority's record key
- * @param folders null on nodes that read no manifests
+ * The authority's settings, which only cloud nodes read. They are documented in {@code reference.conf}.
+ * @param journal the location of the authority's journal
+ * @param key the file with the authority's record signing key
+ * @param folders the authority's directories, or null if this node does not read manifests
  */
 public record AuthoritySettings(
         JournalSettings journal, Path key, @Nullable AuthorityFolders folders) {
     private static final String IN_CLUSTER = "in-cluster";
 
-    /** Reads them; an {@link IllegalArgumentException} names the setting and what is wrong. */
+    /**
+     * Extracts the authority's settings from the settings of a node.
+     * @throws IllegalArgumentException if a setting is missing or invalid; the message names the setting
+     */
     public static AuthoritySettings of(NodeSettings node) {
         var config = node.all();
         try {
@@ -48,7 +50,7 @@ public record AuthoritySettings(
         var cluster = config.hasPath("intent.kubernetes") ? cluster(config) : null;
         if (cluster != null && config.hasPath("intent.folder")) {
             throw new IllegalArgumentException(
-                    "selvedge.node.intent has a folder and kubernetes: keep one of the two");
+                    "selvedge.node.intent sets both 'folder' and 'kubernetes';" + " remove one of them");
         }
         return new AuthorityFolders(
                 cluster == null ? Path.of(required(config, "intent.folder")) : state,
@@ -62,7 +64,7 @@ public record AuthoritySettings(
         double limit = config.getDouble("authority.removal-limit");
         if (!(limit >= 0 && limit <= 1)) {
             throw new IllegalArgumentException(
-                    "selvedge.node.authority.removal-limit is %s: write a part, from 0 to 1"
+                    ("invalid selvedge.node.authority.removal-limit %s: use a" + " fraction from 0 to 1")
                             .formatted(limit));
         }
         return new ClusterSource(

@@ -11,13 +11,13 @@ import io.selvedge.replication.record.Signer;
 import java.util.List;
 
 /**
- * The key above all authorities, in use where nodes are enrolled and nowhere else: no running node
- * holds it. What it signs says whom the fabric trusts.
- *
- * @param signer with the root's private key
+ * The offline root key, which signs the trust bundle that lists the fabric's authorities. No running node has this key.
+ * @param signer signs with the root's private key
  */
 public record OfflineRoot(Signer signer, String cluster) {
-    /** The bundle by number: a fabric's first is 1, and a higher one takes the place of a lower. */
+    /**
+     * Signs a trust bundle with the given sequence number. The first bundle of a fabric has number 1, and a higher number supersedes a lower one.
+     */
     public SignedRecord trust(long number, List<TrustBundle.Authority> authorities) {
         return signer.sign(
                 new Subject(cluster, "trust"),

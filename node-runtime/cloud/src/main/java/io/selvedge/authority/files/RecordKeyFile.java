@@ -10,13 +10,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * An Ed25519 private key in a PKCS#8 PEM file (RFC 8410), read as the signer that it makes. Nobody
- * but its owner may open it.
+ * Loads an Ed25519 private key from a PKCS#8 PEM file (RFC 8410) as a record signer. The file must be accessible only to its owner.
  */
 public final class RecordKeyFile {
     private RecordKeyFile() {}
 
-    /** Reads one that somebody may yet have to put there. */
+    /**
+     * Loads a key file that the operator may not have installed yet.
+     * @param ifMissing the advice to include in the error message if the file does not exist
+     */
     public static RecordSigner read(Path file, String ifMissing) throws IOException {
         if (!Files.exists(file)) {
             throw new IOException("%s is missing: %s".formatted(file, ifMissing));
@@ -29,7 +31,7 @@ public final class RecordKeyFile {
             var keys = RecordKeys.fromPem(SecretFile.text(file));
             return new RecordSigner(keys.privateKey(), keys.recordKey());
         } catch (IllegalArgumentException notAKey) {
-            throw new IOException(file + " holds no Ed25519 key; write one there", notAKey);
+            throw new IOException(file + " does not contain an Ed25519 private key; replace it with a valid key file", notAKey);
         }
     }
 }

@@ -19,12 +19,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one node is registered with: {@code record-key} (32 bytes), {@code ike-key} (DER
- * SubjectPublicKeyInfo) and, if it has one, {@code possession} (the proof of both for the
- * authority), in hexadecimal; and {@code revoked}, the record keys that it had and that count no
- * more. Revoked keys stay as its last ones until the authority has said so.
- *
- * @param keys the last ones; null when there are none, or when all is said of them
+ * The registered and revoked keys of one node.
+ * <p>The file format has these hexadecimal properties: {@code record-key} (32 bytes), {@code ike-key} (DER SubjectPublicKeyInfo), the optional {@code possession} (a proof of possession of both keys, bound to the authority), and {@code revoked} (the node's revoked record keys). Revoked keys remain the node's latest keys until the authority has published the revocation.
+ * @param keys the node's latest keys, or null if it has none or their revocation has been published
  */
 public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revoked) {
     static final RegisteredNode NONE = new RegisteredNode(null, new TreeSet<>());
@@ -36,7 +33,10 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revok
         revoked = Collections.unmodifiableSortedSet(new TreeSet<>(revoked));
     }
 
-    /** Reads {@link #text}; an {@link IllegalArgumentException} says what is wrong in it. */
+    /**
+     * Parses the output of {@link #text}.
+     * @throws IllegalArgumentException if the text is invalid
+     */
     static RegisteredNode parse(String text) throws IOException {
         var properties = new Properties();
         properties.load(new StringReader(text));
@@ -71,22 +71,30 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revok
         return text.toString();
     }
 
-    /** The keys that count, if any. */
+    /**
+     * Returns the node's valid keys, or null if it has none or they are revoked.
+     */
     public @Nullable NodeKeys standing() {
         return isRevocationDue() ? null : keys;
     }
 
-    /** Whether the authority has yet to say that the last keys are revoked. */
+    /**
+     * Returns whether the latest keys are revoked but the authority has not published the revocation yet.
+     */
     public boolean isRevocationDue() {
         return keys != null && revoked.contains(keys.recordKey());
     }
 
-    /** Whether the node had keys, and none of them counts. */
+    /**
+     * Returns whether the node has revoked keys and no valid keys.
+     */
     boolean isRevoked() {
         return standing() == null && !revoked.isEmpty();
     }
 
-    /** After its last keys were revoked. */
+    /**
+     * Returns a copy in which the latest keys are marked as revoked.
+     */
     public RegisteredNode withoutTrust() {
         if (keys == null) {
             return this;
@@ -96,7 +104,9 @@ public record RegisteredNode(@Nullable NodeKeys keys, SortedSet<RecordKey> revok
         return new RegisteredNode(keys, all);
     }
 
-    /** After the authority said so: others may take their place. */
+    /**
+     * Returns a copy without the latest keys, so that new keys can be registered. Call this after the authority has published the revocation.
+     */
     public RegisteredNode withoutKeys() {
         return new RegisteredNode(null, revoked);
     }

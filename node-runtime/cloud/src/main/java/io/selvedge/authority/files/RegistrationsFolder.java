@@ -23,18 +23,16 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * The keys that nodes were registered with: one {@code NAME.properties} a node, a {@link
- * RegisteredNode} each. A file that is missing or wrong takes nothing from a node that has its
- * grant; one that says that its keys are revoked takes all.
+ * Stores the registered keys of nodes in a directory, as one {@link RegisteredNode} per {@code NAME.properties} file.
+ * <p>A missing or invalid file does not affect a node that already has a grant. A file that marks the node's keys as revoked removes the node from the fabric.
  */
 public record RegistrationsFolder(Path folder) {
     private static final String SUFFIX = ".properties";
 
     /**
-     * What was read.
-     *
-     * @param byNode the keys that count
-     * @param revoked the nodes that had keys, and none that counts
+     * A snapshot of all registrations.
+     * @param byNode the valid keys, by node name
+     * @param revoked the nodes that have revoked keys and no valid keys
      */
     public record Reading(
             SortedMap<String, NodeKeys> byNode, SortedSet<String> revoked, List<String> problems) {
@@ -45,8 +43,7 @@ public record RegistrationsFolder(Path folder) {
         }
 
         /**
-         * What is wanted while revoked nodes are out. To the authority they are gone: it revokes
-         * their keys, and keeps their addresses for when they are registered again.
+         * Returns the intent without the revoked nodes. The authority treats these nodes as deleted: it revokes their keys, and reserves their addresses until they register again.
          */
         public Intent without(Intent intent) {
             if (revoked.isEmpty()) {
@@ -74,12 +71,16 @@ public record RegistrationsFolder(Path folder) {
         };
     }
 
-    /** Whether anything is said of a node, be it that its keys are revoked. */
+    /**
+     * Returns whether the node has a registration file, even one that lists only revoked keys.
+     */
     public boolean has(String node) {
         return Files.exists(file(node));
     }
 
-    /** What a node is or was registered with. */
+    /**
+     * Returns the registration of a node, which is empty if the node was never registered.
+     */
     public RegisteredNode of(String node) throws IOException {
         var file = file(node);
         if (!Files.exists(file)) {
@@ -89,34 +90,40 @@ public record RegistrationsFolder(Path folder) {
             return RegisteredNode.parse(BoundedFile.text(file, SecretFile.KEY_MAX));
         } catch (IllegalArgumentException wrong) {
             throw new IOException(
-                    "%s: %s; remove it, and register the node again"
+                    ("invalid registration file %s: %s; remove the file and register" + " the node again")
                             .formatted(file, wrong.getMessage()),
                     wrong);
         }
     }
 
-    /** Registers a node, in one step; what it was registered with before ends. */
+    /**
+     * Atomically registers keys for a node, replacing its previous keys. Fails if the keys were revoked or a revocation is still pending.
+     */
     public void register(String node, NodeKeys keys) throws IOException {
         var before = of(node);
         if (before.isRevocationDue()) {
             throw new IOException(
-                    "the authority has not said yet that the former key of %s is revoked: see that it runs, and do 'selvedge revoke %s' again"
+                    ("the revocation of the previous key of %s is still pending;" + " make sure that the authority is running, then run 'selvedge" + " revoke %s' again")
                             .formatted(node, node));
         }
         if (before.revoked().contains(keys.recordKey())) {
             throw new IOException(
-                    "the key %.8s of %s was revoked: remove the folder that it is in, and new ones are made"
+                    ("key %.8s of %s was revoked; remove the directory that contains" + " it, and retry to generate new keys")
                             .formatted(keys.recordKey(), node));
         }
         put(node, new RegisteredNode(keys, before.revoked()));
     }
 
-    /** Replaces what is said of a node, in one step. */
+    /**
+     * Atomically replaces the registration file of a node.
+     */
     public void put(String node, RegisteredNode registration) throws IOException {
         AtomicFile.write(file(node), registration.text());
     }
 
-    /** Tells what it reads, first and after each change, in the watch's thread. */
+    /**
+     * Watches the directory, and passes a snapshot to the listener initially and after every change. The listener runs on the watcher's thread.
+     */
     public FolderWatch watch(Consumer<Reading> listener) {
         return FolderWatch.start(
                 folder, RegistrationsFolder::isRegistration, () -> listener.accept(read()));
@@ -137,7 +144,7 @@ public record RegistrationsFolder(Path folder) {
         whole.tooLong()
                 .forEach(file ->
                         problems.add(
-                                "registration %s is no file of keys; register the node again"
+                                ("registration %s is too large to be a key file;" + " register the node again")
                                         .formatted(file)));
         for (String file : whole.files().keySet()) {
             var node = file.substring(0, file.length() - SUFFIX.length());
@@ -151,7 +158,7 @@ public record RegistrationsFolder(Path folder) {
                 }
             } catch (IOException | IllegalArgumentException wrong) {
                 problems.add(
-                        "registration %s: %s; register the node again"
+                        "registration %s is invalid: %s; register the node again"
                                 .formatted(file, wrong.getMessage()));
             }
         }

@@ -28,15 +28,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where an authority lives on a cloud node, for what is done to it from outside.
- *
+ * The files and journal of an authority on a cloud node. Used for backup, restore and rebuild, which run outside the node process.
  * @param node the name of the cloud node
- * @param root the offline root's public key
- * @param enrolled the records that the node was enrolled with
- * @param enrolment the file that holds those
- * @param key the file of the authority's private record key; it may be missing
- * @param dataDir of the node; there may be nothing in it yet
- * @param folders null on nodes that read no manifests
+ * @param root the public key of the offline root
+ * @param enrolled the records that the node received when it enrolled
+ * @param enrolment the file that stores those records
+ * @param key the file with the authority's private signing key; it may be missing
+ * @param dataDir the data directory of the node; it may be empty
+ * @param folders the authority's directories, or null if this node does not read manifests
  */
 public record AuthorityLocation(
         String node,
@@ -53,14 +52,13 @@ public record AuthorityLocation(
     }
 
     /**
-     * Takes a backup, also while the authority runs; gives the number of its rows.
-     *
-     * @param passphrase under which {@link AuthoritySecrets} are put in; null leaves them out
+     * Writes a backup and returns its number of rows. The authority may be running.
+     * @param passphrase the passphrase that encrypts the {@link AuthoritySecrets} in the backup, or null to omit them
      */
     public long export(Path file, char @Nullable [] passphrase) throws IOException {
         if (Files.notExists(key)) {
             throw new IOException(
-                    "%s is missing: name the authority's record key with --key".formatted(key));
+                    "%s is missing; use --key to specify the authority's private key".formatted(key));
         }
         var authority = RecordKeyFile.read(key).key();
         var sealed =
@@ -83,9 +81,8 @@ public record AuthorityLocation(
     }
 
     /**
-     * Fills the empty journal from a backup, and begins an epoch; gives the number of rows.
-     *
-     * @param passphrase opens the secrets in it, which are put in their places; null leaves them
+     * Restores a backup into the empty journal, starts a new epoch and returns the number of rows written.
+     * @param passphrase the passphrase that decrypts the keys in the backup, or null to restore only the journal
      */
     public long restore(Path file, char @Nullable [] passphrase) throws IOException {
         new BackupFile(file).check();
@@ -97,12 +94,12 @@ public record AuthorityLocation(
                         requireKey(file, head.authority());
                         if (Files.notExists(key)) {
                             throw new IOException(
-                                    "%s is missing, and without it no authority comes back: %s, or put the authority's key there first"
+                                    ("cannot restore the authority because its key %s is" + " missing: %s, or copy the key to that path first")
                                             .formatted(
                                                     key,
                                                     head.key() == null
-                                                            ? "import a backup that was taken --with-key"
-                                                            : "this backup has it, so add --with-key"));
+                                                            ? "import a backup that was created with --with-key"
+                                                            : "add --with-key to restore the key from this backup"));
                         }
                         return fillAbove(backup);
                     }
@@ -120,7 +117,9 @@ public record AuthorityLocation(
         }
     }
 
-    /** Fills the empty journal. */
+    /**
+     * Writes the rows to the journal, which must be empty, and returns their number.
+     */
     public long fill(Rows rows) throws IOException {
         var alone = new JournalModeCheck(cluster, node, new TreeSet<>(List.of(node)));
         try {
@@ -134,7 +133,9 @@ public record AuthorityLocation(
         }
     }
 
-    /** What nobody could make again. */
+    /**
+     * Returns the authority's private keys, which cannot be recreated if they are lost.
+     */
     public AuthoritySecrets secrets() {
         return AuthoritySecrets.of(key, folders);
     }
@@ -142,8 +143,7 @@ public record AuthorityLocation(
     private void requireFabric(Path file, BackupHead head) throws IOException {
         if (!head.root().equals(root) || !head.fabric().equals(cluster)) {
             throw new IOException(
-                    ("%s is of the fabric %s under the root %.8s, and this node is of %s under %.8s: name a"
-                                    + " backup of this fabric, or the settings of a node of that one")
+                    ("backup %s belongs to fabric %s with root key %.8s, but this" + " node belongs to fabric %s with root key %.8s; use a backup" + " and a node configuration from the same fabric")
                             .formatted(file, head.fabric(), head.root(), cluster, root));
         }
     }
@@ -151,7 +151,7 @@ public record AuthorityLocation(
     private void requireKey(Path file, RecordKey authority) throws IOException {
         if (Files.exists(key) && !RecordKeyFile.read(key).key().equals(authority)) {
             throw new IOException(
-                    "%s is of the authority %.8s, and %s holds the key of %.8s: move that key away, and import the right one (--with-key, if the backup has it)"
+                    ("backup %s belongs to authority %.8s, but %s contains the key" + " of authority %.8s; move that file away and restore the" + " matching key (with --with-key, if the backup includes it)")
                             .formatted(file, authority, key, RecordKeyFile.read(key).key()));
         }
     }
@@ -160,7 +160,7 @@ public record AuthorityLocation(
         requireKey(file, head.authority());
         if (head.key() == null) {
             throw new IOException(
-                    "%s holds no private key: put the authority's key at %s, and import it without --with-key"
+                    ("backup %s contains no private key; copy the authority's key to" + " %s and import the backup without --with-key")
                             .formatted(file, key));
         }
         var pem =
@@ -169,11 +169,11 @@ public record AuthorityLocation(
                         .map(bytes -> new String(bytes.toArray(), StandardCharsets.UTF_8))
                         .orElseThrow(() ->
                                 new IOException(
-                                        "%s: the passphrase does not open the key in it: give the one of its export"
+                                        ("cannot decrypt the key in backup %s; enter the" + " passphrase that was used for the export")
                                                 .formatted(file)));
         if (!RecordKeys.fromPem(pem.strip()).recordKey().equals(head.authority())) {
             throw new IOException(
-                    "%s: the key in it is not that of its authority: take another backup"
+                    ("the private key in backup %s does not match the authority that" + " created the backup; use another backup")
                             .formatted(file));
         }
         return pem;

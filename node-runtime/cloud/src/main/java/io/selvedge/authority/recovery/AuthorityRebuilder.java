@@ -49,10 +49,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An authority whose journal is gone, and perhaps its key: built anew from the records that nodes
- * keep on their disks.
- *
- * @param held verified records of all writers
+ * Rebuilds an authority whose journal, and possibly its key, is lost, from the signed records that nodes store on disk.
+ * @param held the verified records of all writers
  */
 public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> held) {
     private static final String RECORDS = "records";
@@ -61,7 +59,9 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
         held = List.copyOf(held);
     }
 
-    /** Reads the records of nodes, by their data directories; the nodes may run. */
+    /**
+     * Reads and verifies the records in the data directories of the given nodes. The nodes may be running.
+     */
     public static AuthorityRebuilder read(AuthorityLocation place, Collection<Path> dataDirs)
             throws IOException {
         var verifier = new RecordVerifier();
@@ -73,16 +73,17 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
         return new AuthorityRebuilder(place, held);
     }
 
-    /** Reads what the node of this place holds. */
+    /**
+     * Reads and verifies the records that the authority's own cloud node stores.
+     */
     public static AuthorityRebuilder read(AuthorityLocation place) throws IOException {
         boolean hasRun = Files.isDirectory(place.dataDir().resolve(RECORDS));
         return read(place, hasRun ? List.of(place.dataDir()) : List.of());
     }
 
     /**
-     * What can be rebuilt.
-     *
-     * @param named the authority's public key; null where the root's word leaves no choice
+     * Reconstructs the journal in memory from the records.
+     * @param named the public key of the lost authority, or null to infer it from the trust bundle
      */
     public RebuiltJournal rebuild(@Nullable RecordKey named) throws IOException {
         var authority = named == null ? authority() : named;
@@ -90,22 +91,26 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
             return RebuiltJournal.of(place.cluster(), place.root(), authority, held);
         } catch (IllegalArgumentException incomplete) {
             throw new IOException(
-                    incomplete.getMessage() + ": name the data-dir of a connector with --from",
+                    incomplete.getMessage() + "; use --from with the data-dir of a connector",
                     incomplete);
         }
     }
 
-    /** Refuses a private key that no node obeys: whatever it signed would be for nobody. */
+    /**
+     * Fails unless nodes trust the local private key as an authority. Nodes would ignore all records signed with an untrusted key.
+     */
     public void requireObeyedKey() throws IOException {
         var key = RecordKeyFile.read(place.key()).key();
         if (!rulers(view()).contains(key)) {
             throw new IOException(
-                    "%s holds the key of %.8s, which no node obeys: put that of %s there, or, if it is lost, move this one away and add --new-key and --root-key FILE"
+                    ("%s contains key %.8s, which nodes do not trust as an" + " authority. Replace it with the private key of %s or, if that" + " key is lost, move the file away and add --new-key and" + " --root-key FILE")
                             .formatted(place.key(), key, shortened(rulers(view()))));
         }
     }
 
-    /** The keys that nodes are granted with, by the names of the nodes. */
+    /**
+     * Returns the keys in the current grants, by node name.
+     */
     public SortedMap<String, NodeKeys> registered() throws IOException {
         var authority = RecordKeyFile.read(place.key()).key();
         var view = view();
@@ -114,7 +119,8 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
             var believed = view.grant(said.header().subject());
             if (believed != null && believed.payload().equals(said.payload())) {
                 var grant = believed.payload();
-                // What proves consent to another authority proves nothing to this one.
+                // A proof of possession is bound to one authority, so a proof for another authority
+                // is useless here.
                 boolean isOurs = said.header().writer().equals(authority);
                 var proof = isOurs ? grant.possession() : Bytes.EMPTY;
                 registered.put(
@@ -125,8 +131,7 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     }
 
     /**
-     * The keys that were revoked as their nodes ended, by the names of these: also of nodes whose
-     * manifest had gone, whose keys count no more either.
+     * Returns the revoked keys by node name. Includes the keys of nodes that were deleted from the manifests, because deletion also revokes a node's keys.
      */
     public SortedMap<String, SortedSet<RecordKey>> revoked() {
         var view = view();
@@ -144,16 +149,20 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
         return revoked;
     }
 
-    /** The root's newest word on whom to trust. */
+    /**
+     * Returns the latest trust bundle signed by the root.
+     */
     public SignedRecord trust() throws IOException {
         return held.stream()
                 .filter(record -> record.header().type().equals(RecordType.TRUST_BUNDLE))
                 .filter(record -> record.header().writer().equals(place.root()))
                 .max(Comparator.comparing(SignedRecord::version))
-                .orElseThrow(() -> new IOException("no trust bundle of the root is held"));
+                .orElseThrow(() -> new IOException("the records contain no trust bundle signed by the root key"));
     }
 
-    /** Fills the empty journal with what was rebuilt; gives the number of events. */
+    /**
+     * Writes the rebuilt events to the journal, which must be empty, and returns their number.
+     */
     public long fill(RebuiltJournal rebuilt) throws IOException {
         var system = ActorSystem.create("rebuild", EventRows.settings());
         try {
@@ -168,9 +177,8 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     }
 
     /**
-     * A key that is to follow a lost one.
-     *
-     * @param word of the root, that both count
+     * A new authority key that replaces a lost key.
+     * @param word the root-signed trust bundle that lists both the lost key and the new key
      */
     public record Successor(RecordKeys keys, SignedRecord word) {
         public RecordKey key() {
@@ -178,7 +186,9 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
         }
     }
 
-    /** Makes a new key, and has the root name it beside the lost one; writes nothing yet. */
+    /**
+     * Generates a new authority key, and signs a trust bundle that lists it in addition to the existing authorities. Writes nothing to disk.
+     */
     public Successor succeed(RecordSigner root) throws IOException {
         requireRoot(root);
         var keys = RecordKeys.generate(new SecureRandom());
@@ -190,8 +200,7 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     }
 
     /**
-     * Puts the key in its place, and the root's word where this node tells all others of it; gives
-     * what is held since.
+     * Saves the new key, and adds the new trust bundle to this node's enrollment records, from where the node distributes it. Returns a rebuilder that includes the new bundle.
      */
     public AuthorityRebuilder install(Successor successor) throws IOException {
         var records = new ArrayList<>(RecordBundleFile.read(place.enrolment()));
@@ -209,11 +218,10 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     }
 
     /**
-     * An authority's end.
-     *
-     * @param word of the root, that its key counts no more; what it revoked itself goes on counting
-     * @param lost the names of nodes that nobody else has granted anything
-     * @param isLast whether nobody could grant or revoke any more
+     * The revocation of an authority's key, with its consequences.
+     * @param word the root-signed revocation; revocations that the retired authority issued stay in effect
+     * @param lost the names of the nodes that have no grant from another authority
+     * @param isLast whether no authority would be left to grant or revoke
      */
     public record Retirement(SignedRecord word, SortedSet<String> lost, boolean isLast) {
         public Retirement {
@@ -221,25 +229,29 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
         }
     }
 
-    /** The one other authority than that of the private key here. */
+    /**
+     * Returns the key of the authority that the local private key replaced. Fails unless the root lists exactly one other authority.
+     */
     public RecordKey replaced() throws IOException {
         var own = RecordKeyFile.read(place.key()).key();
         var others = rulers(view()).stream().filter(key -> !key.equals(own)).toList();
         if (others.size() != 1) {
             throw new IOException(
-                    "beside that of %s the root lists %d authorities %s: name one with --authority"
+                    ("cannot determine the authority to retire: apart from the key" + " in %s, the root lists %d authorities %s; select one with" + " --authority")
                             .formatted(place.key(), others.size(), others));
         }
         return others.getFirst();
     }
 
-    /** Has the root revoke an authority's key; writes nothing yet. */
+    /**
+     * Signs the revocation of an authority's key with the root key. Writes nothing to disk.
+     */
     public Retirement retire(RecordSigner root, RecordKey authority) throws IOException {
         requireRoot(root);
         var now = view();
         if (listed().stream().noneMatch(one -> one.key().equals(authority))) {
             throw new IOException(
-                    "%.8s is no authority of %s: name one of %s"
+                    "key %.8s is not an authority of fabric %s; specify one of %s"
                             .formatted(authority, place.cluster(), rulers(now)));
         }
         var word =
@@ -260,8 +272,7 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     }
 
     /**
-     * Puts the root's word where this node tells all others of it, and what the others have granted
-     * in the place of what counts no more, or this node itself could not start.
+     * Adds the revocation to this node's enrollment records, from where the node distributes it. Also replaces the retired authority's records with those of the remaining authorities, because the node could not start without a valid grant.
      */
     public void enrol(Retirement retirement) throws IOException {
         var then = view().with(retirement.word());
@@ -281,7 +292,9 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
         RecordBundleFile.write(place.enrolment(), records);
     }
 
-    /** The one that the private key here is of, or the only one that it can be. */
+    /**
+     * Infers the public key of the lost authority: the local key if it has published the fabric settings, otherwise the only candidate.
+     */
     private RecordKey authority() throws IOException {
         var rulers = rulers(view());
         var writers =
@@ -299,13 +312,15 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
         var candidates = known.isEmpty() ? rulers : known;
         if (candidates.size() != 1) {
             throw new IOException(
-                    "the root lists %d authorities that may be the lost one, %s: name its public key with --authority"
+                    ("cannot determine the lost authority: the root lists %d" + " candidates %s; select one with --authority")
                             .formatted(candidates.size(), candidates));
         }
         return candidates.getFirst();
     }
 
-    /** The authorities without limits that the root lists and nobody revoked. */
+    /**
+     * Returns the keys of the unconstrained authorities that the root lists and that are not revoked.
+     */
     private List<RecordKey> rulers(View view) throws IOException {
         return listed().stream()
                 .filter(one -> one.limits() instanceof AuthorityConstraints.Everything)
@@ -332,7 +347,7 @@ public record AuthorityRebuilder(AuthorityLocation place, List<SignedRecord> hel
     private void requireRoot(RecordSigner root) throws IOException {
         if (!root.key().equals(place.root())) {
             throw new IOException(
-                    "this is the root key %.8s, and the fabric's is %.8s: name the private key of that"
+                    ("wrong root key: the given key is %.8s, but the root key of" + " this fabric is %.8s; specify the matching private key")
                             .formatted(root.key(), place.root()));
         }
     }

@@ -17,10 +17,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What of an authority nobody could make again: its record key, and the CA of the nodes'
- * certificates. As one text they are PEM after PEM.
- *
- * @param files the record key first; the others where a folder of an authority is
+ * The secrets of an authority that cannot be recreated: its record signing key and the CA for node certificates. They are serialized as concatenated PEM blocks.
+ * @param files the signing key file, followed by the CA key and certificate files if this node has an authority directory
  */
 public record AuthoritySecrets(List<Path> files) {
     private static final Pattern END = Pattern.compile("(?<=-----END [A-Z ]{1,30}-----\n)");
@@ -39,12 +37,16 @@ public record AuthoritySecrets(List<Path> files) {
                                 folders.state().resolve(AuthorityFolders.CA_CERTIFICATE)));
     }
 
-    /** Whether the CA is here, too. */
+    /**
+     * Returns whether the CA files exist in addition to the signing key.
+     */
     public boolean areWhole() {
         return files.size() > 1 && files.stream().allMatch(Files::exists);
     }
 
-    /** All of them, or the record key alone where the CA is not whole. */
+    /**
+     * Returns all secrets as PEM text, or only the signing key if a CA file is missing.
+     */
     Bytes read() throws IOException {
         var text = new StringBuilder();
         for (var file : areWhole() ? files : files.subList(0, 1)) {
@@ -53,7 +55,9 @@ public record AuthoritySecrets(List<Path> files) {
         return Bytes.of(text.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Puts each where none is, or the same one; readable by its owner alone from the start. */
+    /**
+     * Writes each PEM block to its file, which is readable only by its owner from the moment it is created. Fails if a file already exists with different content.
+     */
     void put(String text) throws IOException {
         var texts = END.splitAsStream(text).toList();
         for (int i = 0; i < Math.min(texts.size(), files.size()); i++) {
@@ -66,7 +70,7 @@ public record AuthoritySecrets(List<Path> files) {
                 AtomicFile.writeSecret(file, texts.get(i));
             } else if (!text(file).equals(texts.get(i).strip())) {
                 throw new IOException(
-                        "%s holds another key: move it away, unless it is newer than the backup; then leave --with-key out"
+                        ("%s already contains a different key. Move the file away" + " or, if it is newer than the backup, omit --with-key")
                                 .formatted(file));
             }
         }

@@ -17,26 +17,34 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import java.util.zip.ZipException;
 
-/** A backup in a file of its owner's, compressed when its name ends in {@code .gz}. */
+/**
+ * A journal backup file that only its owner can read. It is compressed with gzip if its name ends in {@code .gz}.
+ */
 record BackupFile(Path path) {
-    /** Writes a backup. */
+    /**
+     * Writes the content of a backup to a stream.
+     */
     @FunctionalInterface
     interface Content {
         void writeTo(OutputStream out) throws IOException;
     }
 
-    /** What happens with a backup as it is read. */
+    /**
+     * A function that consumes an open backup.
+     */
     @FunctionalInterface
     interface Use<T> {
         T of(BackupReader backup) throws IOException;
     }
 
-    /** Puts the file there once it is whole and was read again; gives the number of its rows. */
+    /**
+     * Writes the backup to a temporary file, verifies it by reading it back, and then renames it atomically. Returns the number of rows.
+     */
     long write(Content content) throws IOException {
         if (Files.exists(path)) {
-            throw new IOException(path + " is there already: name a new file");
+            throw new IOException(path + " already exists; specify a new file");
         }
-        var folder = Objects.requireNonNull(path.toAbsolutePath().getParent(), "has a folder");
+        var folder = Objects.requireNonNull(path.toAbsolutePath().getParent(), "the backup path has no parent directory");
         var half = new BackupFile(folder.resolve("." + path.getFileName() + ".half" + suffix()));
         try {
             half.writeOut(content);
@@ -48,7 +56,9 @@ record BackupFile(Path path) {
         }
     }
 
-    /** Reads all of it; gives the number of its rows. */
+    /**
+     * Verifies the backup by reading it to the end, and returns the number of rows.
+     */
     long check() throws IOException {
         return read(backup -> {
             long rows = 0;
@@ -64,7 +74,7 @@ record BackupFile(Path path) {
             return use.of(new BackupReader(path.toString(), in));
         } catch (ZipException noGzip) {
             throw new IOException(
-                    "%s is not compressed, or damaged: take another copy of it".formatted(path),
+                    "%s is corrupt or not in gzip format; use another copy of the backup".formatted(path),
                     noGzip);
         }
     }

@@ -19,10 +19,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What is to become of a folder of manifests, by the names of its files.
- *
- * @param put the contents of files that come, or take the place of others
- * @param removed files that go
+ * A set of file changes to a directory of manifests.
+ * @param put the contents of the files to add or replace, by file name
+ * @param removed the names of the files to delete
  */
 public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> removed) {
     public static final FolderChange NONE = new FolderChange(new TreeMap<>(), new TreeSet<>());
@@ -32,7 +31,9 @@ public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> remo
         removed = Collections.unmodifiableSortedSet(new TreeSet<>(removed));
     }
 
-    /** Puts a file in, or all manifests of a folder. */
+    /**
+     * Returns a change that adds the given manifest file, or all manifests in the given directory.
+     */
     public static FolderChange putting(Path path) throws IOException {
         if (Files.isDirectory(path)) {
             return switch (new FolderIntent(path).snapshot()) {
@@ -40,7 +41,7 @@ public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> remo
                 case FolderSnapshot.Whole(_, var tooLong) when !tooLong.isEmpty() ->
                         throw new IOException(tooLong(path.resolve(tooLong.first())));
                 case FolderSnapshot.Whole(var files, _) when files.isEmpty() ->
-                        throw new IOException(path + " has no manifests (*.yaml, *.yml, *.json)");
+                        throw new IOException(path + " contains no manifests (*.yaml, *.yml, *.json)");
                 case FolderSnapshot.Whole(var files, _) -> new FolderChange(files, new TreeSet<>());
             };
         }
@@ -50,7 +51,7 @@ public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> remo
         var name = path.getFileName().toString();
         if (!FolderIntent.isManifest(name)) {
             throw new IOException(
-                    "%s would be passed over: name it *.yaml, *.yml or *.json".formatted(path));
+                    ("%s would be ignored: manifest files must be named *.yaml," + " *.yml or *.json").formatted(path));
         }
         if (Files.size(path) > YamlField.LENGTH_MAX) {
             throw new IOException(tooLong(path));
@@ -58,7 +59,10 @@ public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> remo
         return put(name, BoundedFile.read(path, YamlField.LENGTH_MAX));
     }
 
-    /** All of a stream, unless it is longer than a file may be. */
+    /**
+     * Reads a whole stream.
+     * @throws IOException if reading fails or the content exceeds the size limit for a manifest file
+     */
     public static byte[] content(InputStream in) throws IOException {
         var bytes = in.readNBytes(YamlField.LENGTH_MAX + 1);
         if (bytes.length > YamlField.LENGTH_MAX) {
@@ -76,16 +80,20 @@ public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> remo
     }
 
     private static String tooLong(Object file) {
-        return "%s is longer than %d MiB: make several files of it"
+        return "%s is larger than %d MiB: split it into several files"
                 .formatted(file, YamlField.LENGTH_MAX >> 20);
     }
 
-    /** Whether it is about the file of this name. */
+    /**
+     * Returns whether this change adds, replaces or deletes the named file.
+     */
     public boolean touches(String file) {
         return put.containsKey(file) || removed.contains(file);
     }
 
-    /** What a folder is once this is done. */
+    /**
+     * Returns the snapshot that results from applying this change to the given snapshot, without modifying any files.
+     */
     public FolderSnapshot over(FolderSnapshot folder) {
         if (!(folder instanceof FolderSnapshot.Whole(var before, var tooLong))) {
             return folder;
@@ -98,7 +106,9 @@ public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> remo
         return new FolderSnapshot.Whole(files, stillTooLong);
     }
 
-    /** What takes this back from a folder that was like that. */
+    /**
+     * Returns the change that reverts this one, given the previous content of the directory.
+     */
     public FolderChange undoing(FolderSnapshot.Whole before) {
         var put = new TreeMap<>(before.files());
         put.keySet().removeIf(file -> !touches(file));
@@ -107,7 +117,9 @@ public record FolderChange(SortedMap<String, byte[]> put, SortedSet<String> remo
         return new FolderChange(put, removed);
     }
 
-    /** Does it, with what comes before what goes: so nothing that moves is ever missing. */
+    /**
+     * Applies the change to a directory. Files are written before any are deleted, so an object that moves between files is never missing.
+     */
     public void make(Path folder) throws IOException {
         AtomicFile.writeAll(folder, put);
         for (var file : removed) {

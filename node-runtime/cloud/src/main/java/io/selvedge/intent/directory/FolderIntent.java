@@ -16,8 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 
 /**
- * The intent that a folder of manifests states, read as a whole: {@code *.yaml}, {@code *.yml} and
- * {@code *.json} in it, not below it. What editors drop there is passed over.
+ * Reads the intent from a directory of manifests. All {@code *.yaml}, {@code *.yml} and {@code *.json} files are read as one snapshot. Subdirectories and hidden files, such as editors' temporary files, are ignored.
  */
 public record FolderIntent(Path folder) {
     public static boolean isManifest(String fileName) {
@@ -27,28 +26,36 @@ public record FolderIntent(Path folder) {
                         || fileName.endsWith(".json"));
     }
 
-    /** What its files declare, each object by itself. */
+    /**
+     * Parses the current files, without validating the objects against each other.
+     */
     public Declared declared() {
         return declared(snapshot());
     }
 
-    /** Its manifests as they are now. */
+    /**
+     * Reads the current contents of the manifest files.
+     */
     public FolderSnapshot snapshot() {
         return FolderSnapshot.of(folder, FolderIntent::isManifest);
     }
 
-    /** What it would declare if these were its files. */
+    /**
+     * Parses the files of the given snapshot instead of the directory's current files.
+     */
     public Declared declared(FolderSnapshot files) {
         return switch (files) {
             case FolderSnapshot.Unreadable(var reason) -> new Declared.Unreadable(reason);
             case FolderSnapshot.Whole whole
                     when whole.files().isEmpty() && whole.tooLong().isEmpty() ->
-                    new Declared.Unreadable(folder + " has no manifests (*.yaml, *.yml, *.json)");
+                    new Declared.Unreadable(folder + " contains no manifests (*.yaml, *.yml, *.json)");
             case FolderSnapshot.Whole whole -> declared(whole);
         };
     }
 
-    /** The intent when all of it is good, else every error. */
+    /**
+     * Returns the intent if all manifests are valid, and otherwise all errors.
+     */
     public IntentResult read(HostResolver resolver) {
         return switch (declared()) {
             case Declared.Unreadable(var reason) -> new IntentResult.Unreadable(reason);
@@ -61,7 +68,9 @@ public record FolderIntent(Path folder) {
         return read(HostResolver.ofThisMachine());
     }
 
-    /** How errors name the folder when no single place is to blame. */
+    /**
+     * Returns the name that errors use for the directory when no single location is at fault.
+     */
     public String name() {
         return String.valueOf(folder.getFileName());
     }

@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** An {@link IntentSource} over a watched folder of manifests; tells in the watch's thread. */
+/**
+ * An {@link IntentSource} that watches a directory of manifests. The listener is called on the watcher's thread.
+ */
 public final class FolderIntentSource implements IntentSource {
     private final FolderIntent folder;
     private @Nullable FolderWatch watch;
@@ -21,7 +23,7 @@ public final class FolderIntentSource implements IntentSource {
     @Override
     public void start(Consumer<Declared> listener) {
         if (watch != null) {
-            throw new IllegalStateException("an intent source starts once");
+            throw new IllegalStateException("the intent source has already been started");
         }
         watch =
                 FolderWatch.start(

@@ -20,9 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands in a folder at one moment, without the contents: two listings are equal when nothing
- * was added, taken, replaced or written between them, and the folder is still the same folder.
- * Symbolic links are followed, as the folders of Kubernetes ConfigMaps want it.
+ * The file metadata of a directory at one moment, without the file contents. Two listings are equal if no file was added, removed, replaced or written in between and the directory itself was not replaced.
+ * <p>Symbolic links are followed, as mounted Kubernetes ConfigMaps require.
  */
 record FolderListing(Stamp folder, SortedMap<String, Stamp> files) {
     private static final Duration FAR = Duration.ofMinutes(1);
@@ -46,9 +45,8 @@ record FolderListing(Stamp folder, SortedMap<String, Stamp> files) {
     }
 
     /**
-     * Lists the files whose names count.
-     *
-     * @throws NoSuchFileException when the folder, or a file while it was listed, is not there
+     * Lists the regular files whose names match the filter.
+     * @throws NoSuchFileException if the directory does not exist, or a file disappears during the listing
      */
     static FolderListing of(Path folder, Predicate<String> wanted) throws IOException {
         var before = Stamp.of(folder);
@@ -73,9 +71,8 @@ record FolderListing(Stamp folder, SortedMap<String, Stamp> files) {
     }
 
     /**
-     * Whether something changed so lately that a further change might leave no trace in a stamp.
-     * One does in a stamp of the far future, which a clock that was ahead has left; that of a file
-     * server may be a little ahead.
+     * Returns whether anything was modified so recently that a further change might not alter its timestamp.
+     * <p>Timestamps far in the future, left by a clock that was ahead, are ignored because any further change alters them. Timestamps slightly in the future are treated as recent, because a file server's clock may be a little ahead.
      */
     boolean changedWithin(Duration lately, Instant now) {
         return Stream.concat(Stream.of(folder), files.values().stream())

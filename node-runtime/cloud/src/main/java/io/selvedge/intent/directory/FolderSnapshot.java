@@ -18,19 +18,19 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The contents of a folder as one whole: listed, read, and listed again until nothing changed in
- * between. A folder that goes away meanwhile is unreadable, never smaller.
+ * A consistent snapshot of the files in a directory. The directory is listed, read and listed again until nothing has changed in between. A directory that disappears meanwhile is reported as unreadable, never as having fewer files.
  */
 public sealed interface FolderSnapshot {
     int ATTEMPTS = 5;
 
-    /** How much of a folder is read. */
+    /**
+     * The maximum total size of the files that are read from a directory.
+     */
     long BYTES_MAX = 32L << 20;
 
     /**
-     * A folder.
-     *
-     * @param tooLong the names of files that are longer than any manifest, without contents
+     * A snapshot that was read successfully.
+     * @param tooLong the names of the files that exceed the size limit for a manifest and were not read
      */
     record Whole(SortedMap<String, byte[]> files, SortedSet<String> tooLong)
             implements FolderSnapshot {
@@ -39,16 +39,24 @@ public sealed interface FolderSnapshot {
             tooLong = Collections.unmodifiableSortedSet(new TreeSet<>(tooLong));
         }
 
-        /** The file as text; fails when it is not UTF-8. */
+        /**
+         * Returns the content of a file as text.
+         * @throws CharacterCodingException if the content is not valid UTF-8
+         */
         public String text(String name) throws CharacterCodingException {
             byte[] bytes = files.getOrDefault(name, new byte[0]);
             return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
         }
     }
 
+/**
+     * A directory that could not be read, with the reason for display to users.
+     */
     record Unreadable(String reason) implements FolderSnapshot {}
 
-    /** Reads the files whose names count. */
+    /**
+     * Reads the files whose names match the filter.
+     */
     static FolderSnapshot of(Path folder, Predicate<String> wanted) {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             try {
@@ -65,7 +73,7 @@ public sealed interface FolderSnapshot {
                     all += size;
                     if (all > BYTES_MAX) {
                         return new Unreadable(
-                                "%s holds more than %d MiB; take out what it does not need"
+                                ("%s contains more than %d MiB; remove the files" + " that are not needed")
                                         .formatted(folder, BYTES_MAX >> 20));
                     }
                     try (var content = Files.newInputStream(folder.resolve(file.getKey()))) {
@@ -77,13 +85,13 @@ public sealed interface FolderSnapshot {
                 }
             } catch (NoSuchFileException gone) {
                 if (!Files.isDirectory(folder)) {
-                    return new Unreadable(folder + " is not there");
+                    return new Unreadable(folder + " does not exist");
                 }
             } catch (IOException failed) {
-                return new Unreadable("%s cannot be read: %s".formatted(folder, failed));
+                return new Unreadable("failed to read %s: %s".formatted(folder, failed));
             }
         }
         return new Unreadable(
-                folder + " keeps changing while it is read, or holds a link to nothing");
+                folder + " changed during every attempt to read it, or contains a broken" + " symbolic link");
     }
 }

@@ -19,10 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls back in a thread of its own when a folder changed and has come to rest, and once at the
- * start. Looks every second, at thousands of files more rarely, and at once where the system
- * reports changes; the folder may vanish and come back, as another folder too. A call may come
- * although nothing changed.
+ * Watches a directory and runs a callback on a dedicated thread, once at the start and then whenever changes have settled.
+ * <p>The directory is polled every second (less often with thousands of files), and immediately after a file system event. It may be deleted and recreated. The callback may also run when nothing has changed.
  */
 public final class FolderWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(FolderWatch.class);
@@ -30,7 +28,9 @@ public final class FolderWatch implements AutoCloseable {
     private static final Duration REST = Duration.ofMillis(100);
     private static final int RESTLESS_MAX = 20;
 
-    /** What a file adds to the time between two looks, where changes are reported. */
+    /**
+     * The time that each file adds to the polling interval when file system events are available.
+     */
     private static final Duration PER_FILE = Duration.ofMillis(5);
 
     private final Path folder;
@@ -54,14 +54,18 @@ public final class FolderWatch implements AutoCloseable {
                         .unstarted(this::run);
     }
 
-    /** Watches until closed; {@code wanted} says which file names count. */
+    /**
+     * Starts watching a directory until the watcher is closed. Only files whose names match the filter are considered.
+     */
     public static FolderWatch start(Path folder, Predicate<String> wanted, Runnable changed) {
         var watch = new FolderWatch(folder, wanted, changed);
         watch.thread.start();
         return watch;
     }
 
-    /** Ends the watch, and waits for a call that is under way unless this is that call. */
+    /**
+     * Stops the watcher and waits for a running callback to finish, unless the callback itself is the caller.
+     */
     @Override
     public void close() {
         closing.countDown();
@@ -93,7 +97,7 @@ public final class FolderWatch implements AutoCloseable {
                                 : POLL.plus(PER_FILE.multipliedBy(now.files().size())));
             }
         } catch (InterruptedException asked) {
-            LOG.atWarn().addKeyValue("folder", folder).log("watch interrupted");
+            LOG.atWarn().addKeyValue("folder", folder).log("directory watcher interrupted");
         } finally {
             closeEvents();
         }
@@ -104,12 +108,14 @@ public final class FolderWatch implements AutoCloseable {
             changed.run();
             return true;
         } catch (RuntimeException | StackOverflowError | OutOfMemoryError failed) {
-            LOG.atError().addKeyValue("folder", folder).setCause(failed).log("watch call failed");
+            LOG.atError().addKeyValue("folder", folder).setCause(failed).log("directory watcher callback failed");
             return false;
         }
     }
 
-    /** The folder once two looks agree; null when it is not there. Gives up on a restless one. */
+    /**
+     * Returns the listing once the directory has stopped changing, or null if it does not exist. If changes continue, returns the latest listing after a limited number of checks.
+     */
     private @Nullable FolderListing atRest() throws InterruptedException {
         var before = look();
         for (int i = 0; i < RESTLESS_MAX; i++) {
@@ -187,7 +193,7 @@ public final class FolderWatch implements AutoCloseable {
             LOG.atInfo()
                     .addKeyValue("folder", folder)
                     .addKeyValue("cause", pollingRemains.toString())
-                    .log("no change events here, looking every second");
+                    .log("file system events are unavailable, polling the directory every second");
             return null;
         }
     }
@@ -198,7 +204,7 @@ public final class FolderWatch implements AutoCloseable {
                 events.close();
             }
         } catch (IOException | ClosedWatchServiceException gone) {
-            LOG.atDebug().addKeyValue("folder", folder).log("watch already closed");
+            LOG.atDebug().addKeyValue("folder", folder).log("directory watcher already closed");
         }
     }
 }

@@ -28,13 +28,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connections to an API server: they are given up together, as one that is silent looks like one
- * that has no news.
+ * One session with the Kubernetes API server, consisting of the watches and a heartbeat. All connections are closed together, because a broken watch cannot be distinguished from an idle one.
  */
 final class ApiSession implements AutoCloseable {
     private static final long PAGE = 250;
 
-    /** How many beats pass before it is asked for the kinds that it had not, or denied. */
+    /**
+     * The number of heartbeats between checks whether a missing or forbidden kind has become available.
+     */
     private static final int MISSING_BEATS = 10;
 
     private final ClusterClient client;
@@ -45,14 +46,20 @@ final class ApiSession implements AutoCloseable {
     private @Nullable Thread heart;
     private volatile @Nullable RuntimeException refusal;
 
-    /** What the server said without being asked. */
+    /**
+     * An asynchronous event from a watch or from the heartbeat.
+     */
     sealed interface Heard {
         record News(IntentKind kind, WatchUpdate news) implements Heard {}
 
-        /** A watch ended, as each does after a while: nobody can say what it missed. */
+        /**
+         * A watch has ended, as every watch eventually does. Updates may have been missed.
+         */
         record Ended(WatcherException cause) implements Heard {}
 
-        /** It answers, and its newest version is this. */
+        /**
+         * The API server responded to a heartbeat with its latest resource version.
+         */
         record Alive(long version) implements Heard {}
     }
 
@@ -65,13 +72,17 @@ final class ApiSession implements AutoCloseable {
         return heard;
     }
 
-    /** Why no sign of life has come. */
+    /**
+     * Returns the exception that explains why no heartbeat has arrived.
+     */
     RuntimeException silence() {
         return Objects.requireNonNullElseGet(
-                refusal, () -> new KubernetesClientException("it is silent"));
+                refusal, () -> new KubernetesClientException("the server is not responding"));
     }
 
-    /** Asks for all objects of a kind, and waits for them; none where there is no such kind. */
+    /**
+     * Lists all objects of a kind, and blocks until the list is complete. An optional kind that is not installed yields an empty list.
+     */
     WatchUpdate list(IntentKind kind) {
         var objects = new ArrayList<CachedObject>();
         try {
@@ -91,10 +102,9 @@ final class ApiSession implements AutoCloseable {
     }
 
     /**
-     * Has all be heard that follows what is known.
-     *
-     * @param known the version up to which all of a kind is
-     * @param beat how often the server is asked whether it is there
+     * Starts the watches and the heartbeat.
+     * @param known returns the resource version from which to watch a kind
+     * @param beat the interval between heartbeat requests to the API server
      */
     void listen(Set<IntentKind> kinds, ToLongFunction<IntentKind> known, Duration beat) {
         for (var kind : kinds) {
@@ -106,7 +116,7 @@ final class ApiSession implements AutoCloseable {
                         cause -> heard.add(new Heard.Ended(cause)));
             }
         }
-        heart = Thread.ofVirtual().name("kubernetes-heart").start(() -> beat(beat));
+        heart = Thread.ofVirtual().name("kubernetes-heartbeat").start(() -> beat(beat));
     }
 
     @Override
@@ -123,14 +133,14 @@ final class ApiSession implements AutoCloseable {
                 Thread.sleep(beat);
                 heard.add(new Heard.Alive(client.currentVersion(IntentKind.FABRIC)));
                 if (beats % MISSING_BEATS == 0 && missing.stream().anyMatch(this::isServed)) {
-                    heard.add(new Heard.Ended(new WatcherException("it has more kinds")));
+                    heard.add(new Heard.Ended(new WatcherException("a resource kind has become available")));
                 }
             }
         } catch (RuntimeException failed) {
             // The intent source closes the session when the next heartbeats are missing.
             refusal = withCrdHint(IntentKind.FABRIC, failed);
         } catch (InterruptedException closed) {
-            // Nobody waits for another.
+            // The session is closed, so no more heartbeats are needed.
         }
     }
 
@@ -158,7 +168,7 @@ final class ApiSession implements AutoCloseable {
     private static RuntimeException withCrdHint(IntentKind kind, RuntimeException failed) {
         return failed instanceof KubernetesClientException error && isNotFound(error)
                 ? new KubernetesClientException(
-                        "it has no %s; kubectl apply -f deploy/chart/crds"
+                        ("the resource type %s is not installed; run 'kubectl apply" + " -f deploy/chart/crds'")
                                 .formatted(kind.fullName()),
                         failed)
                 : failed;
@@ -167,8 +177,8 @@ final class ApiSession implements AutoCloseable {
     private CachedObject served(IntentKind kind, GenericKubernetesResource object) {
         var name = name(kind, object);
         var annotations = orNone(object.getMetadata().getAnnotations());
-        // Without the uid: the fabric knows its nodes by their names and keys, and did so before
-        // Kubernetes was asked.
+        // Omit the UID: the fabric identifies nodes by name and key, and may have known them before
+        // it read from Kubernetes.
         var metadata = new TreeMap<String, Object>();
         metadata.put("name", object.getMetadata().getName());
         metadata.put("labels", orNone(object.getMetadata().getLabels()));
@@ -177,7 +187,7 @@ final class ApiSession implements AutoCloseable {
             metadata.put("namespace", object.getMetadata().getNamespace());
         }
         var manifest = new LinkedHashMap<>(object.getAdditionalProperties());
-        // It is the longest part of a Node, and nobody reads more of it.
+        // The status is the largest part of a Node, and only its addresses are used.
         if (manifest.remove("status") instanceof Map<?, ?> status
                 && status.get("addresses") instanceof List<?> addresses) {
             manifest.put("status", Map.of("addresses", addresses));
@@ -216,7 +226,7 @@ final class ApiSession implements AutoCloseable {
                         yield new WatchUpdate.Deleted(name, version(object));
                     }
                     case BOOKMARK -> new WatchUpdate.AsOf(version(object));
-                    // The client closes such a watch, and says why then.
+                    // The client closes the watch after an error and reports the cause to onClose.
                     case ERROR -> null;
                 };
         if (update != null) {

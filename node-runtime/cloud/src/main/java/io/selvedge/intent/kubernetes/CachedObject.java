@@ -5,10 +5,9 @@ package io.selvedge.intent.kubernetes;
 import io.selvedge.intent.Declared;
 
 /**
- * An object as the API server has it.
- *
- * @param version grows with each change of any object
- * @param declared what it says, read as a manifest is
- * @param confirmed the removal that somebody confirms by it; empty for none
+ * A Kubernetes object as received from the API server.
+ * @param version the object's resource version, which increases with every change to any object
+ * @param declared the object's content, parsed like a manifest
+ * @param confirmed the value of the {@code selvedge.io/confirm-removal} annotation; empty if it is absent
  */
 record CachedObject(String name, long version, Declared.Whole declared, String confirmed) {}

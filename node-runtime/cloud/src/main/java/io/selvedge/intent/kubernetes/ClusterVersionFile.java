@@ -11,31 +11,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far an API server had come when all that it said counted: it may be restored from a backup
- * while nobody follows it.
+ * Stores the API server's resource version as of the last list that was fully accepted. It reveals whether the cluster was restored from a backup while this node was not watching.
  */
 public record ClusterVersionFile(Path path) {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterVersionFile.class);
     private static final int LENGTH_MAX = 32;
 
-    /** 0 when nobody knows. */
+    /**
+     * Returns the stored resource version, or 0 if it is unknown.
+     */
     long read() {
         try {
             return Files.exists(path)
                     ? Long.parseLong(BoundedFile.text(path, LENGTH_MAX).strip())
                     : 0;
         } catch (IOException | NumberFormatException damaged) {
-            LOG.warn("{} is lost, and written anew: {}", path, damaged.getMessage());
+            LOG.warn("failed to read {}, it will be rewritten: {}", path, damaged.getMessage());
             return 0;
         }
     }
 
-    /** What is wanted counts without it, so a full disk ends nothing. */
+    /**
+     * Stores the resource version. A failure such as a full disk is only logged, because the intent is valid without this file.
+     */
     void write(long version) {
         try {
             AtomicFile.write(path, version + "\n");
         } catch (IOException full) {
-            LOG.warn("cannot keep {}: {}", path, full.getMessage());
+            LOG.warn("failed to write {}: {}", path, full.getMessage());
         }
     }
 }

@@ -24,12 +24,13 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * What is wanted by all that an API server has said so far. An object whose end, or return, or
- * older form is in doubt is refused, so that it stays as it last was, until a Fabric is annotated
- * with the number of these doubts. Owned by one thread.
+ * Builds the desired state from all updates that the Kubernetes API server has sent so far.
+ * <p>A suspicious deletion, reappearance or rollback of an object is rejected, so the object retains its last good state. The change takes effect once a user annotates a Fabric with the confirmation code of the pending changes. Not thread-safe.
  */
 final class IntentCache {
-    /** The annotation of a Fabric by which people confirm what looks like a mistake. */
+    /**
+     * The Fabric annotation with which users confirm changes that look like a mistake.
+     */
     static final String CONFIRM = "selvedge.io/confirm-removal";
 
     private static final int NAMED = 5;
@@ -40,9 +41,10 @@ final class IntentCache {
     private String confirmed = "";
 
     /**
-     * @param asked the kinds that the server is asked for
-     * @param before the objects that count, as an earlier life of this process left them
-     * @param former the server's version then; 0 when nobody knows
+     * Creates the cache.
+     * @param asked the kinds that are listed and watched
+     * @param before the accepted objects, as stored by the previous run of this process
+     * @param previousVersion the API server's resource version at that time; 0 if unknown
      */
     IntentCache(
             Set<IntentKind> asked,
@@ -64,14 +66,16 @@ final class IntentCache {
         }
     }
 
-    /** Up to which version all of a kind is known. */
+    /**
+     * Returns the resource version up to which all objects of a kind are known.
+     */
     long version(IntentKind kind) {
         return of(kind).version();
     }
 
     void take(IntentKind kind, WatchUpdate news, Instant now) {
-        // What comes and goes all day never ends together; but Calico may, which somebody can
-        // confirm.
+        // Objects of a high-churn kind never all disappear at once, so ignore an empty list.
+        // IPAMBlocks do when Calico is removed, which a user can confirm.
         if (kind.comesAndGoes()
                 && kind != IntentKind.BLOCK
                 && news instanceof WatchUpdate.Complete(var version, var all)
@@ -96,12 +100,16 @@ final class IntentCache {
         heed();
     }
 
-    /** When {@link #settle} has something to decide; {@link Instant#MAX} for never. */
+    /**
+     * Returns the time at which {@link #settle} must next be called, or {@link Instant#MAX} if no deletions are pending.
+     */
     Instant due() {
         return Collections.min(kinds.values().stream().map(ObjectCache::due).toList());
     }
 
-    /** Decides on what was deleted: many that go one after the other may be a mistake too. */
+    /**
+     * Evaluates the pending deletions as a batch, because many deletions in quick succession may also be a mistake.
+     */
     void settle(Instant now) {
         kinds.values().forEach(known -> known.settle(now));
         heed();
@@ -119,10 +127,12 @@ final class IntentCache {
         }
     }
 
-    /** All that is wanted; {@link Declared.Unreadable} until each kind was asked for. */
+    /**
+     * Returns the declarations and rejections of all objects, or {@link Declared.Unreadable} until every kind has been listed.
+     */
     Declared declared() {
         if (complete.size() < kinds.size()) {
-            return new Declared.Unreadable("the API server has not told all yet");
+            return new Declared.Unreadable("not all resource kinds have been listed from the API server yet");
         }
         var declarations = new ArrayList<Declaration>();
         var rejections = new ArrayList<Rejection>();
@@ -146,12 +156,14 @@ final class IntentCache {
                 Declaration.key(kind.title(), ""),
                 new SourceLocation(kind.plural(), 0, 0, "")
                         .error(
-                                "the right to list and watch %s is missing, so these stay as they were"
+                                ("no permission to list and watch %s, so their last" + " known state remains in effect")
                                         .formatted(kind.fullName()),
-                                "'kubectl apply -f deploy/chart/rbac' gives it"));
+                                "run 'kubectl apply -f deploy/chart/rbac' to grant" + " the permission"));
     }
 
-    /** One error for all, as they have one cause and one way out. */
+    /**
+     * Rejects all objects of a kind that have the given anomaly. They share one error, because the cause and the fix are the same.
+     */
     private List<Rejection> doubted(IntentKind kind, Doubt doubt) {
         var objects = of(kind).objects();
         var names =
@@ -170,16 +182,14 @@ final class IntentCache {
         var problem =
                 switch (doubt) {
                     case GONE_AT_ONCE ->
-                            "%d of %d are gone at once, and stay as they were: %s"
+                            ("%d of %d objects were deleted at once, so their last" + " known state remains in effect: %s")
                                     .formatted(names.size(), objects.size(), list);
                     case WENT_BACK ->
-                            "the API server knows less than before, as after a restored backup: these stay as they were: "
-                                    + list;
+                            "the API server has lost changes, as after a restore" + " from backup, so the last known state of these objects" + " remains in effect: " + list;
                     case CAME_BACK ->
-                            "the API server has what it had not before, as after a restored backup: these do not count: "
-                                    + list;
+                            "unexpected objects appeared on the API server, as" + " after a restore from backup, and are ignored: " + list;
                 };
-        var remedy = doubt == Doubt.CAME_BACK ? "delete them" : "make them again";
+        var remedy = doubt == Doubt.CAME_BACK ? "delete them" : "recreate them";
         var error =
                 new SourceLocation(kind.plural(), 0, 0, "")
                         .error(
@@ -191,14 +201,15 @@ final class IntentCache {
                 .toList();
     }
 
-    /** Whether all that the server says counts. */
+    /**
+     * Returns whether no change is waiting for confirmation.
+     */
     boolean isCertain() {
         return number().isEmpty();
     }
 
     /**
-     * Tells these doubts from all others; empty without any. Objects that come and go count by
-     * their kind, or it would change before anybody has typed it.
+     * Returns the confirmation code that identifies the current set of suspicious changes, or an empty string if there are none. High-churn objects contribute only their kind and list version, because the code would otherwise change before a user could enter it.
      */
     private String number() {
         var doubts = new TreeSet<String>();

@@ -23,20 +23,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link IntentSource} over the API server of a Kubernetes cluster; tells in a thread of its
- * own. Each kind is listed and then watched. A watch never says that it is dead, so the server is
- * asked every few seconds, over the same connection, whether it is there. When it is silent, or a
- * watch ends, all begins anew, and what is listed then is held against what was known.
+ * An {@link IntentSource} that lists and then watches objects on a Kubernetes API server. The listener is called on a dedicated thread.
+ * <p>A broken watch gives no notification, so a heartbeat request is sent every few seconds over the same connection. If the server stops responding or a watch ends, a new session lists all objects again and compares them with the cache.
  */
 public final class KubernetesIntentSource implements IntentSource {
     private static final Duration BEAT = Duration.ofSeconds(3);
 
-    /** One that is slow is not silent: to begin anew would only give it more to do. */
+    /**
+     * The time that the API server may take to respond to a heartbeat. It is generous, because listing everything again would only add load to a slow server.
+     */
     private static final Duration ANSWER = Duration.ofSeconds(15);
 
     private static final Duration SILENT = BEAT.plus(ANSWER);
 
-    /** Shorter trouble is not worth a word: connections end, and servers start anew. */
+    /**
+     * Outages shorter than this are not reported, because dropped connections and server restarts are normal.
+     */
     private static final Duration BLIP = Duration.ofSeconds(6);
 
     private final ApiAccess access;
@@ -47,16 +49,17 @@ public final class KubernetesIntentSource implements IntentSource {
     private @Nullable Thread thread;
     private volatile boolean closing;
     private Backoff backoff = Backoff.between(Duration.ofMillis(250), Duration.ofSeconds(5));
-    private Instant alive = now(); // by the clock that never jumps
+    private Instant alive = now(); // on the monotonic clock
     private @Nullable Instant heardAt;
     private long newest;
     private @Nullable Declared told;
 
     /**
-     * @param kinds what is asked for
-     * @param before the objects that count by now: what is missing of them may be a mistake
-     * @param versionFile tells whether the server has forgotten since; need not be there
-     * @param part how many of all objects may be gone at once, from 0 to 1, until somebody confirms
+     * Creates the source without connecting to the API server.
+     * @param kinds the kinds to list and watch
+     * @param before the currently accepted objects, which are used to detect suspicious deletions
+     * @param versionFile the last known resource version, which is used to detect a restore from backup; the file need not exist
+     * @param part the fraction of objects, from 0 to 1, that may be deleted at once without confirmation
      */
     public KubernetesIntentSource(
             ApiAccess access,
@@ -80,12 +83,14 @@ public final class KubernetesIntentSource implements IntentSource {
     @Override
     public void start(Consumer<Declared> listener) {
         if (thread != null) {
-            throw new IllegalStateException("an intent source starts once");
+            throw new IllegalStateException("the intent source has already been started");
         }
         thread = Thread.ofPlatform().daemon().name("kubernetes-intent").start(() -> run(listener));
     }
 
-    /** Ends it, and waits for a call that is under way unless this is that call. */
+    /**
+     * Stops the source and waits for a running listener call to finish, unless the listener itself is the caller.
+     */
     @Override
     public void close() {
         closing = true;
@@ -116,7 +121,9 @@ public final class KubernetesIntentSource implements IntentSource {
         } while (!closing && pause());
     }
 
-    /** Goes on until the session is no good any more. */
+    /**
+     * Lists and watches all kinds until the session fails or the source is closed.
+     */
     private void follow(ApiSession session, Consumer<Declared> listener)
             throws InterruptedException {
         for (var kind : kinds) {
@@ -158,8 +165,9 @@ public final class KubernetesIntentSource implements IntentSource {
                 isAlive();
                 backoff = backoff.reset();
                 if (version < newest) {
-                    // No watch would ever tell what it has forgotten since a backup.
-                    throw new KubernetesClientException("its versions went back to " + version);
+                    // The server was probably restored from a backup, and no watch would report the
+                    // lost changes.
+                    throw new KubernetesClientException("the resourceVersion went back to " + version);
                 }
                 newest = version;
             }
@@ -177,8 +185,8 @@ public final class KubernetesIntentSource implements IntentSource {
         var said = ApiAccess.why(failed);
         return new Declared.Unreadable(
                 heardAt == null
-                        ? "the API server of %s has told nothing yet: %s".formatted(access, said)
-                        : "the API server of %s was last heard at %s: %s"
+                        ? "failed to read from the API server of %s: %s".formatted(access, said)
+                        : "lost contact with the API server of %s (last response at %s): %s"
                                 .formatted(access, heardAt, said));
     }
 
@@ -191,7 +199,9 @@ public final class KubernetesIntentSource implements IntentSource {
         heardAt = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     }
 
-    /** Waits for as long as it takes not to be a burden; false when asked to end. */
+    /**
+     * Sleeps for the backoff delay with jitter, to limit the load on the API server. Returns false if interrupted.
+     */
     private boolean pause() {
         long longest = backoff.pause().toMillis();
         backoff = backoff.doubled();

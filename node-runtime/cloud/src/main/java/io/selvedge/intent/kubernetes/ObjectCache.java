@@ -17,18 +17,23 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is believed of the objects of one kind. An object goes when the API server says so and may
- * be believed: one whose versions went back has forgotten what it knew, as after a restored backup,
- * and many that go at once may be a mistake. Owned by one thread.
+ * Caches the Kubernetes objects of one kind and detects suspicious changes to them.
+ * <p>A deletion is accepted unless the API server's resource versions went backwards, as after a restore from backup, or so many objects are deleted at once that it may be a mistake. Not thread-safe.
  */
 final class ObjectCache {
-    /** Who restores a cluster with care has its versions begin far above all that were given. */
+    /**
+     * A forward jump of the resource version beyond this value also indicates a restore, because a careful restore bumps the versions far above all earlier ones.
+     */
     private static final long LEAP = 500_000_000;
 
-    /** When no more were deleted for so long, those that were are decided on together. */
+    /**
+     * Pending deletions are evaluated as a batch once no further deletion has arrived for this long.
+     */
     private static final Duration SETTLED = Duration.ofSeconds(1);
 
-    /** Where there is always another, none waits for longer. */
+    /**
+     * The maximum time that a deletion remains pending while further deletions continue to arrive.
+     */
     private static final Duration WAIT_MAX = Duration.ofSeconds(10);
 
     private final SortedMap<String, Known> objects = new TreeMap<>();
@@ -40,23 +45,29 @@ final class ObjectCache {
     private long version;
     private long doubtedAt;
 
-    /** Why what the server says of an object does not count until somebody confirms it. */
+    /**
+     * The reason why a change to an object is not accepted until a user confirms it.
+     */
     enum Doubt {
-        /** Too many at once, or all that there were. */
+        /**
+         * Too many objects, or all objects of the kind, were deleted at once.
+         */
         GONE_AT_ONCE,
-        /** The server's versions are older than they were: it has forgotten. */
+        /**
+         * The API server's resource versions went backwards, so it has lost changes.
+         */
         WENT_BACK,
-        /** It has forgotten, and has what was gone, or never heard of. */
+        /**
+         * After losing changes, the API server has an object that was deleted or was never seen before.
+         */
         CAME_BACK
     }
 
     /**
-     * An object.
-     *
-     * @param version that the server gave it last, or had itself when the object was missed; 0 when
-     *     it has not spoken of it yet
-     * @param declared what the server has; null for nothing
-     * @param doubt null when that counts
+     * The cached state of one object.
+     * @param version the object's last resource version, or the server's version when the object went missing; 0 if the server has not reported the object yet
+     * @param declared the object's content on the server; null if the server does not have the object
+     * @param anomaly the reason why this state needs confirmation; null if it is accepted
      */
     record Known(long version, Declared.@Nullable Whole declared, @Nullable Doubt doubt) {
         private static Known before(Declaration declaration) {
@@ -69,8 +80,9 @@ final class ObjectCache {
     }
 
     /**
-     * @param before by name those that count, as an earlier life of this process left them
-     * @param former the server's version then; 0 when nobody knows
+     * Creates the cache.
+     * @param before the accepted objects by name, as stored by the previous run of this process
+     * @param previousVersion the API server's resource version at that time; 0 if unknown
      */
     ObjectCache(Map<String, Declaration> before, long former, RemovalLimit limit) {
         before.forEach((name, declaration) -> objects.put(name, Known.before(declaration)));
@@ -78,12 +90,16 @@ final class ObjectCache {
         this.limit = limit;
     }
 
-    /** All of them, by name. */
+    /**
+     * Returns all cached objects, by name.
+     */
     SortedMap<String, Known> objects() {
         return Collections.unmodifiableSortedMap(objects);
     }
 
-    /** Up to which all is known; 0 before there was a complete list. */
+    /**
+     * Returns the resource version up to which all changes are known, or 0 before the first complete list.
+     */
     long version() {
         return version;
     }
@@ -110,22 +126,30 @@ final class ObjectCache {
         }
     }
 
-    /** Goes on from a list that is no news. */
+    /**
+     * Continues from the resource version of a list while ignoring the list's content.
+     */
     void ignoreUpTo(long listed) {
         version = listed;
     }
 
-    /** The version of the list that last put any in doubt. */
+    /**
+     * Returns the resource version at which an anomaly was last detected.
+     */
     long doubtedAt() {
         return doubtedAt;
     }
 
-    /** When {@link #settle} has something to decide; {@link Instant#MAX} for never. */
+    /**
+     * Returns the time at which {@link #settle} must next be called, or {@link Instant#MAX} if no deletions are pending.
+     */
     Instant due() {
         return leaving.isEmpty() ? Instant.MAX : due;
     }
 
-    /** Decides on what was deleted, once it is clear how much that is. */
+    /**
+     * Accepts or rejects the pending deletions once their batch is complete.
+     */
     void settle(Instant now) {
         if (!now.isBefore(due())) {
             remove(leaving, now);
@@ -133,7 +157,9 @@ final class ObjectCache {
         }
     }
 
-    /** Has all count that was in doubt. */
+    /**
+     * Accepts all changes that were waiting for confirmation.
+     */
     void confirm() {
         objects.values().removeIf(Known::isMissed);
         objects.replaceAll((_, known) -> new Known(known.version(), known.declared(), null));
@@ -167,7 +193,9 @@ final class ObjectCache {
         }
     }
 
-    /** Whether it never counted since: then its end needs nobody's word. */
+    /**
+     * Returns whether the object reappeared and has not been accepted since. Deleting such an object needs no confirmation.
+     */
     private boolean cameBack(String name) {
         var known = objects.get(name);
         return known != null && known.doubt() == Doubt.CAME_BACK;
@@ -178,7 +206,9 @@ final class ObjectCache {
         return known == null || known.isMissed();
     }
 
-    /** Whether the server has forgotten what came after it: up to our version we know all. */
+    /**
+     * Returns whether the object is older than the cached state, which means that the server has lost changes. An unknown object is older if its version is one up to which all changes are known.
+     */
     private boolean isOlder(CachedObject object) {
         var before = objects.get(object.name());
         return before == null
@@ -186,7 +216,9 @@ final class ObjectCache {
                 : before.declared() != null && object.version() < before.version();
     }
 
-    /** What is in doubt of an object when the server has forgotten. */
+    /**
+     * Returns the anomaly of an object listed by a server that has lost changes, or null if the object is unaffected.
+     */
     private @Nullable Doubt doubtOf(CachedObject object) {
         var before = objects.get(object.name());
         if (before == null) {
@@ -198,7 +230,9 @@ final class ObjectCache {
         return isOther || isOlder(object) ? Doubt.WENT_BACK : null;
     }
 
-    /** What it says, wherever that was read. */
+    /**
+     * Returns the content of the declarations without their source locations.
+     */
     private static List<Object> contents(Declared.@Nullable Whole declared) {
         return declared == null
                 ? List.of()
@@ -219,7 +253,7 @@ final class ObjectCache {
     }
 
     /**
-     * Only what says something else can be in doubt, or cease to be: kubelets touch Nodes often.
+     * Stores an object. Only a change of content sets or clears an anomaly, because kubelets update their Nodes frequently without changing anything relevant.
      */
     private void put(CachedObject object, @Nullable Doubt doubt) {
         var before = objects.get(object.name());

@@ -9,8 +9,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Hears of the objects themselves, beside what they declare, as soon as the API server tells of
- * them. Called by many threads; must not wait.
+ * Receives the raw Kubernetes objects and their parsed declarations as soon as the API server reports them. Methods are called from multiple threads and must not block.
  */
 public interface ObjectListener {
     ObjectListener NOBODY =
@@ -25,16 +24,24 @@ public interface ObjectListener {
                 public void gone(IntentKind kind, String name) {}
             };
 
-    /** An object is there, or another than it was. */
+    /**
+     * Called when an object is listed, added or modified.
+     */
     void saw(IntentKind kind, GenericKubernetesResource object, Declared.Whole declared);
 
-    /** The API server says so; one that was missed while nobody listened is not told. */
+    /**
+     * Called when the API server reports a deletion. It is not called for objects that were deleted while no watch was running.
+     */
     void gone(IntentKind kind, String name);
 
-    /** These are all of a kind, and each was just seen. */
+    /**
+     * Called after a complete list, with the names of all objects of the kind. Each object has just been reported individually.
+     */
     default void listed(IntentKind kind, Set<String> names) {}
 
-    /** One that tells this, and then another. */
+    /**
+     * Returns a listener that notifies this listener first and then the other.
+     */
     default ObjectListener and(ObjectListener other) {
         var both = List.of(this, other);
         return new ObjectListener() {

@@ -8,8 +8,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * How much may be gone at once before somebody has to confirm that it was meant: one object always,
- * and more while they are a small part of all.
+ * Limits how many Kubernetes objects may be deleted at once without confirmation by a user. One deletion is always allowed; more are allowed up to a fraction of all objects.
  */
 final class RemovalLimit {
     private final double part;
@@ -17,8 +16,9 @@ final class RemovalLimit {
     private final Deque<Instant> removals = new ArrayDeque<>();
 
     /**
-     * @param part of all objects, from 0 to 1
-     * @param atOnce what lies no further apart counts together
+     * Creates the limit.
+     * @param part the fraction of all objects that may be deleted, from 0 to 1
+     * @param atOnce the time window within which deletions are added up
      */
     RemovalLimit(double part, Duration atOnce) {
         this.part = part;
@@ -29,15 +29,16 @@ final class RemovalLimit {
         return new RemovalLimit(1, Duration.ZERO);
     }
 
-    /** Whether there is none: then nobody need wait to see how many go. */
+    /**
+     * Returns whether the limit is disabled, so that deletions need not be batched.
+     */
     boolean letsAll() {
         return part >= 1;
     }
 
     /**
-     * Whether so many may go now; then they count as gone.
-     *
-     * @param present how many there are, with these
+     * Returns whether the given number of objects may be deleted now, and records the deletions if so.
+     * @param present the number of existing objects, including those being deleted
      */
     boolean lets(int going, int present, Instant now) {
         while (!removals.isEmpty() && removals.getFirst().isBefore(now.minus(atOnce))) {

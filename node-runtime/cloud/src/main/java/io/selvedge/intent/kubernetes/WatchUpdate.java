@@ -4,23 +4,36 @@ package io.selvedge.intent.kubernetes;
 
 import java.util.List;
 
-/** What an API server says of the objects of one kind. */
+/**
+ * An update from the Kubernetes API server about the objects of one kind.
+ */
 sealed interface WatchUpdate {
-    /** These are all, as of this version. */
+    /**
+     * The complete list of objects at the given resource version.
+     */
     record Complete(long version, List<CachedObject> objects) implements WatchUpdate {
         public Complete {
             objects = List.copyOf(objects);
         }
     }
 
-    /** We have no right to hear of them. */
+    /**
+     * The API server denied permission to list this kind.
+     */
     record Denied() implements WatchUpdate {}
 
-    /** One is new, or other than it was. */
+    /**
+     * An object was added or modified.
+     */
     record Changed(CachedObject object) implements WatchUpdate {}
 
+/**
+     * An object was deleted at the given resource version.
+     */
     record Deleted(String name, long version) implements WatchUpdate {}
 
-    /** There is no other news up to this version. */
+    /**
+     * A watch bookmark: there are no further changes up to the given resource version.
+     */
     record AsOf(long version) implements WatchUpdate {}
 }

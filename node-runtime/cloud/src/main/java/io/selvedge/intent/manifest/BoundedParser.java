@@ -15,13 +15,14 @@ import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.parser.Parser;
 
 /**
- * Parses YAML within limits: whoever composes and reads what it gives needs no deep stack, and no
- * more time and memory than the length of the text lets expect.
+ * A YAML parser that limits the nesting depth and the expanded size of a document. Malicious input therefore cannot overflow the stack, or use aliases to consume excessive time and memory.
  */
 final class BoundedParser implements Parser {
     static final int DEPTH_MAX = 64;
 
-    /** How many values a document may have, with those that aliases repeat: some 100 MB. */
+    /**
+     * The maximum number of values in a document, including those repeated by aliases. This corresponds to about 100 MB of memory.
+     */
     static final int NODES_MAX = 200_000;
 
     private final Parser parser;
@@ -33,7 +34,9 @@ final class BoundedParser implements Parser {
         this.parser = parser;
     }
 
-    /** A limit was passed. */
+    /**
+     * Thrown when a YAML document exceeds a limit.
+     */
     static final class Exceeded extends MarkedYamlEngineException {
         private static final long serialVersionUID = 1L;
 
@@ -42,7 +45,9 @@ final class BoundedParser implements Parser {
         }
     }
 
-    /** A collection that has not ended yet, and how many nodes came before it. */
+    /**
+     * A mapping or sequence that is still being parsed, and the number of YAML nodes that preceded it.
+     */
     private record Open(Optional<Anchor> anchor, long before) {}
 
     @Override
@@ -68,7 +73,7 @@ final class BoundedParser implements Parser {
                 open.push(new Open(((NodeEvent) event).getAnchor(), nodes));
                 add(1, event);
                 if (open.size() > DEPTH_MAX) {
-                    throw new Exceeded("is nested deeper than " + DEPTH_MAX, event);
+                    throw new Exceeded("is nested more than " + DEPTH_MAX + " levels deep", event);
                 }
             }
             case SequenceEnd, MappingEnd -> {
@@ -91,7 +96,7 @@ final class BoundedParser implements Parser {
 
     private void repeat(AliasEvent alias) {
         if (open.stream().anyMatch(each -> each.anchor().equals(Optional.of(alias.getAlias())))) {
-            throw new Exceeded("contains itself by the alias *" + alias.getAlias(), alias);
+            throw new Exceeded("contains itself through the alias *" + alias.getAlias(), alias);
         }
         add(sizes.getOrDefault(alias.getAlias(), 1L), alias);
     }

@@ -4,9 +4,13 @@ package io.selvedge.intent.manifest;
 
 import io.selvedge.intent.Declaration;
 
-/** Reads how Calico gives out addresses, as it writes that itself. */
+/**
+ * Parses Calico's IPPool and IPAMBlock objects, which describe how Calico allocates pod addresses.
+ */
 final class CalicoManifests {
-    /** Begins the affinity of a block that a node has. */
+    /**
+     * The prefix of the {@code affinity} value of an IPAMBlock that is assigned to a node.
+     */
     static final String HOST = "host:";
 
     private CalicoManifests() {}

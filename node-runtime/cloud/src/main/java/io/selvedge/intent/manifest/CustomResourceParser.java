@@ -18,8 +18,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the kinds that are FabEdge's and our own. Strict: a field that nobody reads is a mistake of
- * the writer.
+ * Parses the custom resources of Selvedge and FabEdge: Fabric, Community, Cluster and Lab. Parsing is strict, because an unknown field is usually a mistake by the author.
  */
 final class CustomResourceParser {
     private static final Set<String> DOCUMENT =
@@ -38,7 +37,9 @@ final class CustomResourceParser {
                     "resourceVersion",
                     "selfLink");
 
-    /** Below this many places, a range for the addresses of nodes is refused. */
+    /**
+     * The minimum number of host bits in the CIDR from which nodes get their fabric addresses.
+     */
     private static final int FABRIC_BITS_MIN = 8;
 
     private static final int IKE_PORT = 500;
@@ -55,7 +56,7 @@ final class CustomResourceParser {
             int dot = text.indexOf('.');
             if (dot <= 0 || dot == text.length() - 1) {
                 throw member.fault(
-                        "'" + text + "' is not cluster.node",
+                        "'" + text + "' is not in the form cluster.node",
                         "write it as " + ManifestError.CLUSTER + "." + text.replace(".", ""));
             }
             members.add(new Located<>(text, member.place()));
@@ -63,7 +64,9 @@ final class CustomResourceParser {
         return new Declaration.OfCommunity(Literals.name(name), name.place(), members);
     }
 
-    /** Also as FabEdge writes it; what it proves itself by, and its endpoints, say nothing yet. */
+    /**
+     * Parses a Cluster, including one written by FabEdge. Its token and endpoints are allowed but currently ignored.
+     */
     static Declaration cluster(YamlField document) throws ManifestFault {
         var name = name(document);
         var spec =
@@ -76,7 +79,9 @@ final class CustomResourceParser {
                 cidrs == null ? List.of() : widest(Literals.cidrs(cidrs)));
     }
 
-    /** Those that no other holds. */
+    /**
+     * Returns the CIDRs that are not contained in another CIDR of the list.
+     */
     private static List<Located<Cidr>> widest(List<Located<Cidr>> cidrs) {
         var widest = new ArrayList<Located<Cidr>>();
         cidrs.stream()
@@ -117,9 +122,9 @@ final class CustomResourceParser {
                 if ((ports.workers() || ports.tcp() != 0)
                         && connector.isBehindTheAddressOf(other)) {
                     throw item.fault(
-                            "shares an address with %s, and workers and TCP have the same ports on all connectors"
+                            ("shares a public address with %s, but all connectors" + " use the same worker and TCP ports")
                                     .formatted(other.node().value()),
-                            "give it an address of its own, or do without connectorWorkers and connectorTCPPort");
+                            "give the connector its own address, or remove" + " connectorWorkers and connectorTCPPort");
                 }
             }
             connectors.add(connector);
@@ -153,7 +158,7 @@ final class CustomResourceParser {
     private static int port(@Nullable YamlField field) throws ManifestFault {
         int port = field == null ? 0 : field.number();
         if (field != null && (port < 1 || port > 65_535)) {
-            throw field.fault(port + " is no port", "write one from 1 to 65535, or leave it out");
+            throw field.fault(port + " is not a valid port", "use a port from 1 to 65535, or omit the field");
         }
         return port;
     }
@@ -167,8 +172,8 @@ final class CustomResourceParser {
             case "calico" -> Cni.CALICO;
             default ->
                     throw field.fault(
-                            "'%s' is none that Selvedge runs beside".formatted(field.text()),
-                            "write flannel (also for k3s) or calico");
+                            "'%s' is not a supported CNI".formatted(field.text()),
+                            "use flannel (also for k3s) or calico");
         };
     }
 
@@ -198,17 +203,16 @@ final class CustomResourceParser {
         }
         if (!field.isText() || field.text().contains(",")) {
             throw field.fault(
-                    "is not one range",
-                    "write one, of IPv4 or IPv6: pods of both families reach each other over it");
+                    "must be a single CIDR",
+                    "specify one IPv4 or IPv6 CIDR; it serves pods of both address families");
         }
         var cidr = Literals.cidr(field);
         var range = cidr.value();
         if (range.base().bits() - range.length() < FABRIC_BITS_MIN
                 || !range.base().isOfUseToOthers()) {
             throw field.fault(
-                    "'%s' is no range for the addresses of nodes".formatted(range),
-                    "write one of at least 256 addresses that nothing else uses, as 100.71.0.0/16"
-                            + " or fd71:5e1::/64");
+                    "'%s' cannot be used for the fabric addresses of nodes".formatted(range),
+                    "use an otherwise unused CIDR with at least 256 addresses, such" + " as 100.71.0.0/16 or fd71:5e1::/64");
         }
         return cidr;
     }
@@ -222,7 +226,7 @@ final class CustomResourceParser {
         } catch (IllegalArgumentException unfit) {
             throw maskSize.fault(
                     String.valueOf(unfit.getMessage()),
-                    "it is the prefix length of what one node gets");
+                    "set it to the prefix length of each node's pod CIDR");
         }
     }
 
@@ -237,7 +241,7 @@ final class CustomResourceParser {
         }
         var addresses = PublicAddresses.of(texts, leftOut);
         if (addresses.isEmpty()) {
-            throw list.fault("has none that serves", "name at least one");
+            throw list.fault("contains no usable address", "add at least one address");
         }
         return new Connector(
                 new Located<>(Literals.name(node), node.place()),
@@ -256,7 +260,7 @@ final class CustomResourceParser {
     private static List<YamlField> notEmpty(YamlField list) throws ManifestFault {
         var items = list.items();
         if (items.isEmpty()) {
-            throw list.fault("is empty", "name at least one");
+            throw list.fault("is empty", "add at least one item");
         }
         return items;
     }

@@ -18,12 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The intent that stands while its manifests change: what is refused stays as it last was, also
- * over a restart, and host names are resolved anew each time. Owned by one thread, which it lets
- * wait for the resolver and the disk.
- *
- * <p>Where nothing is kept, nobody knows what a refused object was, and to leave it out could end a
- * node that works: then the Fabric, Nodes and Communities have to be good once.
+ * Maintains the effective intent while manifests change. A rejected object retains its last good state, even across restarts, and host names are resolved again on every update.
+ * <p>Without a stored state, the previous content of a rejected object is unknown, and omitting it could remove a working node. In that case the Fabric and all Nodes and Communities must be valid once before any intent is accepted.
+ * <p>Not thread-safe. Calls block on DNS and disk access.
  */
 public final class EffectiveIntent {
     private static final Logger LOG = LoggerFactory.getLogger(EffectiveIntent.class);
@@ -35,7 +32,8 @@ public final class EffectiveIntent {
     private LastGood last;
 
     /**
-     * @param file where the last good objects are kept
+     * Creates the effective intent from the stored state.
+     * @param file the file that stores the last good objects
      */
     public EffectiveIntent(Path file, HostResolver resolver) {
         this.file = new LastGoodFile(file);
@@ -49,31 +47,36 @@ public final class EffectiveIntent {
         } catch (IOException damaged) {
             LOG.atError()
                     .addKeyValue("error", damaged.getMessage())
-                    .log("the last good manifests are lost: all have to be good once");
+                    .log("failed to read the last good manifests; all manifests must be" + " valid before changes are applied");
             return LastGood.NOTHING;
         }
     }
 
-    /** The {@link IntentHash} of what was taken. */
+    /**
+     * Returns the {@link IntentHash} of the given accepted objects.
+     */
     public String id(LastGood good) {
         return IntentHash.of(good, texts);
     }
 
-    /** The objects that count. */
+    /**
+     * Returns the objects that are currently accepted.
+     */
     public List<Declaration> counting() {
         return last.objects().values().stream().map(KeptObject::declaration).toList();
     }
 
-    /** What counts, for whoever cannot ask the source itself. */
+    /**
+     * Returns the intent built from the stored last good objects, for callers that cannot read the source.
+     */
     public IntentResult kept(String source) {
         return look(source, new Declared.Whole(counting(), List.of()));
     }
 
     /**
-     * What is wanted now.
-     *
-     * @param source how errors name the source when no single place is to blame
-     * @throws IOException when what is good now cannot be kept; then nothing may change
+     * Assembles the intent from the given declarations and stores the accepted objects.
+     * @param source the name that errors use for the source when no single location is at fault
+     * @throws IOException if the accepted objects cannot be stored, in which case the change must not be applied
      */
     public IntentResult take(String source, Declared.Whole declared) throws IOException {
         var reading = look(source, declared);
@@ -81,13 +84,16 @@ public final class EffectiveIntent {
             if (!good.equals(last)) {
                 file.write(good, texts);
             }
-            // Also when equal: it shares what is declared, and the former can go.
+            // Assign even if equal: the new value shares objects with the declarations, so the old
+            // one can be garbage-collected.
             last = good;
         }
         return reading;
     }
 
-    /** The same, and keeps nothing of it. */
+    /**
+     * Assembles the intent like {@link #take}, but stores nothing.
+     */
     public IntentResult look(String source, Declared declared) {
         return switch (declared) {
             case Declared.Unreadable(var reason) -> new IntentResult.Unreadable(reason);

@@ -18,16 +18,22 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** Gives the addresses of host names, and waits for them. Thread-safe. */
+/**
+ * Resolves DNS host names to IP addresses. Calls block, and implementations must be thread-safe.
+ */
 @FunctionalInterface
 public interface HostResolver {
     Duration PATIENCE = Duration.ofSeconds(10);
     int AT_ONCE = 8;
 
-    /** The addresses of a name, in any order. */
+    /**
+     * Returns the addresses of a host name, in any order.
+     */
     List<IpAddress> resolve(String host) throws UnknownHostException;
 
-    /** As this machine resolves names. */
+    /**
+     * Returns a resolver that uses this host's system resolver.
+     */
     static HostResolver ofThisMachine() {
         return host -> {
             var addresses = new ArrayList<IpAddress>();
@@ -39,8 +45,7 @@ public interface HostResolver {
     }
 
     /**
-     * The addresses of all names, sorted, as far as other machines could reach them. A name that
-     * gives none now keeps those that it had, and without any it is left out.
+     * Resolves all host names in parallel and returns their sorted addresses, excluding those that other hosts cannot reach. A name that does not resolve retains its previous addresses, or is omitted if it has none.
      */
     default SortedMap<String, List<IpAddress>> resolveAll(
             Collection<String> hosts, SortedMap<String, List<IpAddress>> before) {
@@ -49,7 +54,8 @@ public interface HostResolver {
         if (hosts.isEmpty()) {
             return found;
         }
-        // A resolver of the system can be interrupted by nobody: its threads are left to it.
+        // System resolver calls cannot be interrupted, so their threads are abandoned after the
+        // timeout.
         var threads =
                 Executors.newFixedThreadPool(
                         AT_ONCE, Thread.ofPlatform().daemon().name("host-names-", 1).factory());

@@ -6,9 +6,7 @@ import io.selvedge.intent.LastGood;
 import io.selvedge.model.Digests;
 
 /**
- * A name for what is wanted, so that one who changes manifests can tell when an authority took
- * them: equal for the same objects in every process, wherever they stand and whatever the addresses
- * of host names are.
+ * Computes a hash of the desired state, so that a client that changes manifests can detect when the authority has accepted them. The same objects give the same hash in every process, regardless of their source files and of the addresses to which host names resolve.
  */
 public final class IntentHash {
     private IntentHash() {}

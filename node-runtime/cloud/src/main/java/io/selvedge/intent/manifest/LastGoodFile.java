@@ -18,13 +18,14 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The last good objects at rest: a document for each, with the file that it came from, and one for
- * each host name, with its addresses. Only its owner may read it.
+ * Stores the last good objects on disk. The file has one YAML document per object, with the name of its source file, and one per host name, with its addresses. Only the file's owner may read it.
  */
 public record LastGoodFile(Path path) {
     private static final int LENGTH_MAX = 64 << 20;
 
-    /** Nothing when there is no file. */
+    /**
+     * Reads the stored objects, or returns an empty state if the file does not exist.
+     */
     LastGood read() throws IOException {
         if (!Files.exists(path)) {
             return LastGood.NOTHING;
@@ -74,7 +75,8 @@ public record LastGoodFile(Path path) {
         var objects = texts.of(good).iterator();
         var files = texts.files(good);
         for (var object : good.objects().values()) {
-            // Both are mappings of one line; this one goes on with the other.
+            // Both are single-line mappings: drop the closing brace of the first and append the
+            // object as another field.
             var file = Objects.requireNonNull(files.get(object.file()));
             all.append("--- ")
                     .append(file, 0, file.length() - 1)

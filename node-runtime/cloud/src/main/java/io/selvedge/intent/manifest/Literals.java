@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Names, addresses and prefixes as manifests write them; stricter than the model's own parsing. */
+/**
+ * Parses names, IP addresses and CIDRs in manifests. The rules are stricter than those of the model's own parsers.
+ */
 public final class Literals {
     private static final Pattern SUBDOMAIN =
             Pattern.compile("[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*");
@@ -21,36 +23,42 @@ public final class Literals {
 
     private Literals() {}
 
-    /** An RFC 1123 subdomain, as Kubernetes names its objects. */
+    /**
+     * Parses an RFC 1123 subdomain, the format of Kubernetes object names.
+     */
     static String name(YamlField field) throws ManifestFault {
         String text = field.text();
         if (text.length() > 253 || !SUBDOMAIN.matcher(text).matches()) {
             throw field.fault(
-                    "'" + text + "' is not a name",
-                    "use lower-case letters, digits, '-' and '.', at most 253 of them");
+                    "'" + text + "' is not a valid name",
+                    "use at most 253 lower-case letters, digits, '-' and '.'");
         }
         return text;
     }
 
-    /** A name without dots, so that {@code cluster.node} has one reading. */
+    /**
+     * Parses a cluster name. Dots are not allowed, so that {@code cluster.node} is unambiguous.
+     */
     static String clusterName(YamlField field) throws ManifestFault {
         String text = field.text();
         if (text.length() > 63 || !DNS_LABEL.matcher(text).matches()) {
             throw field.fault(
-                    "'" + text + "' is not a cluster name",
-                    "use lower-case letters, digits and '-', at most 63 of them");
+                    "'" + text + "' is not a valid cluster name",
+                    "use at most 63 lower-case letters, digits and '-'");
         }
         return text;
     }
 
-    /** The value of a label or a uid; empty is allowed and means absent. */
+    /**
+     * Parses a label value or a UID. An empty value is allowed and means absent.
+     */
     static String labelValue(Located<String> label) throws ManifestFault {
         String text = label.value();
         if (!text.isEmpty() && (text.length() > 63 || !LABEL_VALUE.matcher(text).matches())) {
             throw new ManifestFault(
                     label,
-                    "'" + text + "' is not a label value",
-                    "use letters, digits, '-', '_' and '.', at most 63 of them");
+                    "'" + text + "' is not a valid label value",
+                    "use at most 63 letters, digits, '-', '_' and '.'");
         }
         return text;
     }
@@ -63,7 +71,9 @@ public final class Literals {
         return cidrs;
     }
 
-    /** Several in one text, separated by commas. */
+    /**
+     * Parses a comma-separated list of CIDRs.
+     */
     static List<Located<Cidr>> listedCidrs(Located<String> list) throws ManifestFault {
         var cidrs = new ArrayList<Located<Cidr>>();
         for (var text : list.value().split(",", -1)) {
@@ -81,15 +91,15 @@ public final class Literals {
         int slash = text.indexOf('/');
         if (slash < 0 || !text.substring(slash + 1).matches("0|[1-9]\\d{0,2}")) {
             throw new ManifestFault(
-                    literal, "'" + text + "' is not a CIDR", "write it as 10.244.1.0/24");
+                    literal, "'" + text + "' is not a CIDR", "use a form such as 10.244.1.0/24");
         }
         var base = address(new Located<>(text.substring(0, slash), literal.place()));
         int length = Integer.parseInt(text.substring(slash + 1));
         if (length > base.bits()) {
             throw new ManifestFault(
                     literal,
-                    "'" + text + "' has a prefix length over " + base.bits(),
-                    "write a length from 0 to " + base.bits());
+                    "'" + text + "' has a prefix length greater than " + base.bits(),
+                    "use a prefix length from 0 to " + base.bits());
         }
         try {
             return new Located<>(new Cidr(base, length), literal.place());
@@ -99,7 +109,7 @@ public final class Literals {
             throw new ManifestFault(
                     literal,
                     said.substring(0, semicolon < 0 ? said.length() : semicolon),
-                    semicolon < 0 ? "write the base address" : said.substring(semicolon + 2));
+                    semicolon < 0 ? "use the network address of the prefix" : said.substring(semicolon + 2));
         }
     }
 
@@ -111,12 +121,12 @@ public final class Literals {
             try {
                 return IpAddress.parse(text);
             } catch (IllegalArgumentException notAnAddress) {
-                // falls through to the one error below
+                // Fall through to the common error below.
             }
         }
         throw new ManifestFault(
                 literal,
                 "'" + text + "' is not an IP address",
-                "write it as 10.99.2.2 or 2001:db8::2");
+                "use a form such as 10.99.2.2 or 2001:db8::2");
     }
 }

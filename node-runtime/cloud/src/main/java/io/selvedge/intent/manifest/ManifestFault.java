@@ -5,7 +5,9 @@ package io.selvedge.intent.manifest;
 import io.selvedge.intent.Located;
 import io.selvedge.intent.ManifestError;
 
-/** Carries the error that ends the reading of one document up to the reader. */
+/**
+ * Thrown when a manifest document is invalid. Passes the {@link ManifestError} that stopped the parsing up to the reader.
+ */
 public final class ManifestFault extends Exception {
     private static final long serialVersionUID = 1L;
 

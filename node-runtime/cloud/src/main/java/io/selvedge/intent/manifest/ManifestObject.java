@@ -16,15 +16,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object of a manifest: a document, or an item of one that is a list, as {@code kubectl get}
- * prints it. Whether it is a good one shows when it is read.
- *
- * @param ofList what an item of a typed list is when it does not say so; null for others
+ * One object in a manifest file, not yet validated. It is either a whole document or an item of a list as printed by {@code kubectl get}.
+ * @param ofList the type that an item inherits from a typed list such as {@code NodeList}; null for other objects
  */
 public record ManifestObject(YamlField fields, @Nullable Type ofList) {
     private static final String LIST = "List";
 
-    /** The kinds that are read, and the {@code apiVersion} of each. */
+    /**
+     * The supported kinds and the {@code apiVersion} of each.
+     */
     static final Map<String, String> KINDS = new TreeMap<>(Map.of("Lab", "selvedge.io/v1alpha1"));
 
     static {
@@ -33,10 +33,14 @@ public record ManifestObject(YamlField fields, @Nullable Type ofList) {
 
     private static final String DEFAULT_NAMESPACE = "default";
 
-    /** What an object is. */
+    /**
+     * The {@code apiVersion} and {@code kind} fields of an object.
+     */
     record Type(YamlField apiVersion, YamlField kind) {}
 
-    /** The objects of a file. */
+    /**
+     * Reads the objects of a manifest file.
+     */
     public static List<ManifestObject> of(Path file) throws IOException, ManifestFault {
         var name = file.getFileName().toString();
         if (Files.size(file) > YamlField.LENGTH_MAX) {
@@ -48,7 +52,9 @@ public record ManifestObject(YamlField fields, @Nullable Type ofList) {
         return objects;
     }
 
-    /** The objects of a document. */
+    /**
+     * Returns the items of a list document, or otherwise the document itself as one object.
+     */
     static List<ManifestObject> of(YamlField document) throws ManifestFault {
         var kind = document.find("kind");
         if (kind == null || !kind.isText() || !kind.text().endsWith(LIST)) {
@@ -74,7 +80,9 @@ public record ManifestObject(YamlField fields, @Nullable Type ofList) {
                         fields.get("kind", "kind: Node"));
     }
 
-    /** Its kind; empty when it has none that could be read. */
+    /**
+     * Returns the object's kind, or an empty string if it is missing or invalid.
+     */
     public String kind() {
         try {
             var own = fields.find("kind");
@@ -84,7 +92,9 @@ public record ManifestObject(YamlField fields, @Nullable Type ofList) {
         }
     }
 
-    /** Its name, behind a namespace where it has one; empty when it could not be read. */
+    /**
+     * Returns the object's name, as {@code namespace/name} for namespaced kinds, or an empty string if it is missing or invalid.
+     */
     public String name() {
         try {
             var metadata = fields.find("metadata");
@@ -101,13 +111,17 @@ public record ManifestObject(YamlField fields, @Nullable Type ofList) {
         }
     }
 
-    /** Where the object of some metadata is. */
+    /**
+     * Returns the namespace in an object's metadata, or {@code default} if there is none.
+     */
     static String namespace(YamlField metadata) throws ManifestFault {
         var namespace = metadata.find("namespace");
         return namespace == null ? DEFAULT_NAMESPACE : Literals.name(namespace);
     }
 
-    /** As {@link Declaration#key}; empty when it does not say which object it is. */
+    /**
+     * Returns the object's {@link Declaration#key}, or an empty string if its kind is unsupported or its name is missing.
+     */
     String key() {
         return KINDS.containsKey(kind()) && !name().isEmpty()
                 ? Declaration.key(kind(), name())

@@ -15,8 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Reads one manifest file: text in, declarations and rejections out. Each object gives one
- * declaration or its first error.
+ * Parses the text of one manifest file into declarations and rejections. Each object yields either a declaration or its first error.
  */
 public final class ManifestReader {
     private ManifestReader() {}
@@ -40,17 +39,16 @@ public final class ManifestReader {
             var nothing =
                     new SourceLocation(file, 1, 1, "")
                             .error(
-                                    "declares nothing",
-                                    "remove the file if what it declared shall go");
+                                    "contains no objects",
+                                    "delete the file if you want to remove the objects" + " that it contained");
             rejections.add(new Rejection("", nothing));
         }
         return new Declared.Whole(declarations, rejections);
     }
 
     /**
-     * Reads an object that was never a text, as an API server has it.
-     *
-     * @param place how errors name it
+     * Parses an object that is already structured data, as received from the Kubernetes API server.
+     * @param place the name that errors use for the object
      */
     public static Declared.Whole read(String place, Map<String, ?> object) {
         var declarations = new ArrayList<Declaration>();
@@ -78,9 +76,8 @@ public final class ManifestReader {
     }
 
     /**
-     * Reads an object.
-     *
-     * @param leftOut told what of it does not count, when the rest does
+     * Parses one object according to its kind.
+     * @param leftOut receives an error for each part that is ignored while the rest of the object is accepted
      */
     static Declaration declaration(ManifestObject object, Consumer<ManifestError> leftOut)
             throws ManifestFault {
@@ -107,15 +104,14 @@ public final class ManifestReader {
         if (wanted == null) {
             var near = DidYouMean.near(kind.text(), ManifestObject.KINDS.keySet());
             return kind.fault(
-                    "'%s' of %s is not a kind that Selvedge reads"
+                    "kind '%s' of %s is not supported by Selvedge"
                             .formatted(kind.text(), apiVersion.text()),
                     near.isEmpty()
-                            ? "use Fabric, Node, Community, Service, EndpointSlice or Cluster, or"
-                                    + " move the document out of this folder"
+                            ? "use Fabric, Node, Community, Service, EndpointSlice or" + " Cluster, or move the document out of this directory"
                             : DidYouMean.question(near));
         }
         return apiVersion.fault(
-                "'%s' is not the version of %s".formatted(apiVersion.text(), kind.text()),
-                "write " + wanted);
+                "'%s' is not the supported apiVersion for %s".formatted(apiVersion.text(), kind.text()),
+                "use " + wanted);
     }
 }

@@ -15,8 +15,7 @@ import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 
 /**
- * Manifests of one line. Who keeps one of these writes a declaration once, for as long as it
- * counts: thousands do, and one of them changes.
+ * Serializes declarations as single-line YAML and caches the result while a declaration remains in use. Typically only one of thousands of objects changes at a time.
  */
 final class ManifestTexts {
     private static final DumpSettings LINE =
@@ -29,7 +28,9 @@ final class ManifestTexts {
     private IdentityHashMap<Declaration, String> written = new IdentityHashMap<>();
     private Map<String, String> files = new HashMap<>();
 
-    /** One for each object, in their order. */
+    /**
+     * Returns the single-line manifest of each object, in the order of the objects.
+     */
     List<String> of(LastGood good) {
         var now = new IdentityHashMap<Declaration, String>();
         var texts = new ArrayList<String>();
@@ -46,7 +47,9 @@ final class ManifestTexts {
         return texts;
     }
 
-    /** By its name, a mapping that names each file that objects are from. */
+    /**
+     * Returns the single-line YAML mapping {@code file: NAME} for each source file of the objects, by file name.
+     */
     Map<String, String> files(LastGood good) {
         var before = files;
         files = new HashMap<>();
@@ -58,7 +61,9 @@ final class ManifestTexts {
         return files;
     }
 
-    /** A value as YAML, without an end of line. */
+    /**
+     * Serializes a value as single-line YAML without a trailing newline.
+     */
     static String line(Object value) {
         return new Dump(LINE).dumpToString(value).strip();
     }

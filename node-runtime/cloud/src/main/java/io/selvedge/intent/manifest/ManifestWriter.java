@@ -30,11 +30,15 @@ import org.snakeyaml.engine.v2.api.Dump;
 import org.snakeyaml.engine.v2.api.DumpSettings;
 import org.snakeyaml.engine.v2.common.FlowStyle;
 
-/** Gives the shortest manifest from which {@link ManifestReader} reads the same declaration. */
+/**
+ * Converts a declaration into the shortest manifest from which {@link ManifestReader} reads the same declaration.
+ */
 public final class ManifestWriter {
     private ManifestWriter() {}
 
-    /** A manifest of these, a document each: the same text in every process. */
+    /**
+     * Returns a YAML manifest with one document per declaration. The output is deterministic.
+     */
     public static String text(Collection<? extends Declaration> declarations) {
         var settings =
                 DumpSettings.builder()
@@ -46,7 +50,9 @@ public final class ManifestWriter {
                 .dumpAllToString(declarations.stream().map(ManifestWriter::write).iterator());
     }
 
-    /** The fields of the manifest. */
+    /**
+     * Returns the manifest of a declaration as nested maps and lists.
+     */
     public static Map<String, Object> write(Declaration declaration) {
         return switch (declaration) {
             case OfNode node -> node(node);

@@ -24,31 +24,39 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a Kubernetes {@code v1 Node}. Fields that say nothing to the fabric are passed over, so
- * that the output of {@code kubectl get node -o yaml} is a manifest.
+ * Parses a Kubernetes {@code v1 Node}. Fields that are irrelevant to the fabric are ignored, so the output of {@code kubectl get node -o yaml} is a valid manifest.
  */
 public final class NodeManifest {
-    /** Begins the labels by which Kubernetes shows the roles of a node. */
+    /**
+     * The prefix of the labels that Kubernetes uses for node roles.
+     */
     private static final String ROLE = "node-role.kubernetes.io/";
 
     public static final String EDGE = ROLE + "edge";
 
-    /** Of a node that holds the authority beside another CNI, and is no connector. */
+    /**
+     * The label of a node that runs the authority alongside another CNI and is not a connector.
+     */
     public static final String AUTHORITY = ROLE + "selvedge-authority";
 
-    /** The value of the connector's label for one that is a cloud agent, and holds no authority. */
+    /**
+     * The value of the connector label for a connector that is a cloud agent and does not run the authority.
+     */
     public static final String AS_AGENT = "agent";
 
-    /** Of an edge that relays within its Communities when no connector is left. */
+    /**
+     * The label of an edge that relays traffic within its Communities when no connector is available.
+     */
     static final String RELAY = ROLE + "selvedge-relay";
 
     /**
-     * Of a cloud agent that may join by its token. An edge has no label either when its kubelet
-     * first comes.
+     * The label of a cloud agent that may join with a token. An explicit label is required, because an edge is also unlabeled when its kubelet first registers.
      */
     public static final String CLOUD_AGENT = ROLE + "cloud-agent";
 
-    /** Of an edge that is still FabEdge's: it gets no pod of ours. */
+    /**
+     * The label of an edge that FabEdge still manages. Such an edge gets no Selvedge pod.
+     */
     public static final String MIGRATION = "selvedge.io/migration";
 
     static final String VXLAN = "projectcalico.org/IPv4VXLANTunnelAddr";
@@ -107,7 +115,9 @@ public final class NodeManifest {
                 node, nameField.place(), podCidrs, publicAddresses.hosts(), marks);
     }
 
-    /** Whoever sets the label at all, and not to true, did not mean to leave it open. */
+    /**
+     * Returns whether the label denies access to the cloud. Any value other than {@code true} denies access, because a user who sets the label probably intends a restriction.
+     */
     private static boolean isDenied(@Nullable Located<String> label) {
         return label != null && !label.value().equals("true");
     }
@@ -132,7 +142,8 @@ public final class NodeManifest {
                 var address = IpAddress.parse(text);
                 byFamily.putIfAbsent(address.isV6(), address);
             } catch (IllegalArgumentException none) {
-                // Other programs write these, and no node is refused for what they do.
+                // Other programs write these values, so an invalid one must not cause the node to
+                // be rejected.
             }
         }
         return List.copyOf(byFamily.values());
@@ -159,15 +170,17 @@ public final class NodeManifest {
             if (edge) {
                 throw new ManifestFault(
                         connector,
-                        "stands beside " + EDGE,
-                        "keep one: a connector is a node of the cloud");
+                        "conflicts with the label " + EDGE,
+                        "remove one of the two labels: a connector must be a cloud node");
             }
             roles.add(Role.CONNECTOR);
         }
         return roles;
     }
 
-    /** Kubernetes has roles that say nothing here; what is nearly an edge is none of those. */
+    /**
+     * Rejects a role label that looks like a misspelling of {@code edge}. Other unknown roles are ignored.
+     */
     private static void refuseMisspelled(Map<String, Located<String>> labels) throws ManifestFault {
         for (var label : labels.entrySet()) {
             var role = label.getKey().replace(ROLE, "").toLowerCase(Locale.ROOT);
@@ -175,13 +188,15 @@ public final class NodeManifest {
                     && !DidYouMean.near(role, List.of("edge")).isEmpty()) {
                 throw new ManifestFault(
                         label.getValue(),
-                        "is no role that Selvedge knows, and would leave this a cloud node",
+                        "is not a role that Selvedge knows, so this node would be" + " treated as a cloud node",
                         DidYouMean.question(List.of(EDGE)));
             }
         }
     }
 
-    /** None when an edge is to have its own from the Fabric's pools. */
+    /**
+     * Returns the pod CIDRs in the Node's spec. The list is empty for an edge that gets its CIDRs from the Fabric's pod pools.
+     */
     private static List<Located<Cidr>> podCidrs(@Nullable YamlField spec) throws ManifestFault {
         var one = spec == null ? null : spec.find("podCIDR");
         var many = spec == null ? null : spec.find("podCIDRs");
@@ -195,7 +210,7 @@ public final class NodeManifest {
         var cidrs = several(many);
         if (!cidrs.getFirst().value().equals(first.value())) {
             throw one.fault(
-                    "differs from podCIDRs[0], " + cidrs.getFirst().value(), "remove podCIDR");
+                    "differs from podCIDRs[0], which is " + cidrs.getFirst().value(), "remove podCIDR");
         }
         return cidrs;
     }
@@ -203,7 +218,7 @@ public final class NodeManifest {
     private static List<Located<Cidr>> several(YamlField list) throws ManifestFault {
         var cidrs = Literals.cidrs(list);
         if (cidrs.isEmpty()) {
-            throw list.fault("is empty", "give the node a pod CIDR, as [10.244.1.0/24]");
+            throw list.fault("is empty", "give the node a pod CIDR, such as [10.244.1.0/24]");
         }
         return cidrs;
     }

@@ -15,12 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * By what others reach a node from outside, as people write it: addresses and host names, separated
- * by commas, with or without one at the end.
- *
- * @param hosts names that somebody has yet to resolve
- * @param port of them all, as {@code 203.0.113.7:4501} or {@code [2001:db8::7]:4501}; 0 for IKE's
- *     own
+ * The public addresses of a node, parsed from a comma-separated list of IP addresses and host names. A trailing comma is allowed.
+ * @param hosts the host names, which have not been resolved yet
+ * @param port the port shared by all entries, as in {@code 203.0.113.7:4501} or {@code [2001:db8::7]:4501}; 0 for the standard IKE port
  */
 record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, int port) {
     private static final int NAME_LENGTH_MAX = 253;
@@ -35,7 +32,9 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
         hosts = List.copyOf(hosts);
     }
 
-    /** One of them, without its port; that is 0 where none is written. */
+    /**
+     * One entry of the list, split into host and port. The port is 0 if none is given.
+     */
     private record Written(Located<String> host, int port) {
         static Written of(Located<String> text) throws ManifestFault {
             var parts = WITH_PORT.matcher(text.value());
@@ -46,8 +45,8 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
             if (port < 1 || port > PORT_MAX) {
                 throw new ManifestFault(
                         text,
-                        "'%s' has a port that there is not".formatted(text.value()),
-                        "write one from 1 to " + PORT_MAX);
+                        "'%s' has an invalid port".formatted(text.value()),
+                        "use a port from 1 to " + PORT_MAX);
             }
             var host = Objects.requireNonNullElse(parts.group(1), parts.group(2));
             return new Written(new Located<>(host, text.place()), port);
@@ -55,10 +54,8 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
     }
 
     /**
-     * Reads them. A tunnel is begun at one port: the usual one if any of them has none, else that
-     * of the first.
-     *
-     * @param leftOut told of each that has another: the others count
+     * Parses lists of public addresses. Tunnels to a node are initiated on a single port: the standard port if any entry has no port, and otherwise the port of the first entry.
+     * @param leftOut receives an error for each entry that is ignored because it has a different port
      */
     static PublicAddresses of(List<Located<String>> texts, Consumer<ManifestError> leftOut)
             throws ManifestFault {
@@ -86,7 +83,9 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
         return addresses.isEmpty() && hosts.isEmpty();
     }
 
-    /** As they are read. */
+    /**
+     * Returns the entries in the format in which they are parsed.
+     */
     List<String> texts() {
         return Stream.concat(
                         addresses.stream()
@@ -115,9 +114,9 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
         return one.host()
                 .place()
                 .error(
-                        "'%s' has the port %d, unlike another address of the node, and is left out"
+                        ("'%s' is ignored because its port %d differs from the port" + " of another address of the node")
                                 .formatted(one.host().value(), one.port()),
-                        "give all of them the same port, or none");
+                        "use the same port for all addresses, or no port");
     }
 
     private static IpAddress address(Located<String> text) throws ManifestFault {
@@ -125,8 +124,8 @@ record PublicAddresses(List<IpAddress> addresses, List<Located<String>> hosts, i
         if (!address.isOfUseToOthers()) {
             throw new ManifestFault(
                     text,
-                    "'%s' cannot be reached from elsewhere".formatted(text.value()),
-                    "write an address by which other nodes reach this one");
+                    "'%s' is not reachable from other hosts".formatted(text.value()),
+                    "use an address at which other nodes can reach this node");
         }
         return address;
     }

@@ -22,20 +22,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a Kubernetes {@code Service} and {@code EndpointSlice}. Fields that say nothing to the
- * fabric are passed over, so that what {@code kubectl get -o yaml} prints is a manifest.
+ * Parses Kubernetes {@code Service}, {@code EndpointSlice} and {@code ServiceCIDR} objects. Fields that are irrelevant to the fabric are ignored, so the output of {@code kubectl get -o yaml} is a valid manifest.
  */
 final class ServiceManifests {
-    /** The label by which a slice names its service. */
+    /**
+     * The label that links an EndpointSlice to its Service.
+     */
     static final String SERVICE_NAME = "kubernetes.io/service-name";
 
     static final String HEADLESS = "None";
     private static final Set<String> PROTOCOLS = Set.of("TCP", "UDP", "SCTP");
 
-    /** The annotation that asks for the nearest pods, by these steps. */
+    /**
+     * The Service annotation that routes traffic to the nearest pods. Its value lists the topology levels to try.
+     */
     static final String NEAREST = "selvedge.io/nearest";
 
-    /** FabEdge's label of a service that has names in the zone {@code global}. */
+    /**
+     * FabEdge's label for a Service that has DNS names in the {@code global} zone.
+     */
     static final String GLOBAL = "fabedge.io/global-service";
 
     private static final int AFFINITY_SECONDS = 10_800;
@@ -62,8 +67,8 @@ final class ServiceManifests {
             var node = port.find("nodePort");
             if (node != null && spec.text("type").equals("ClusterIP")) {
                 throw node.fault(
-                        "a Service of type ClusterIP has none",
-                        "write type: NodePort, or take it away");
+                        "is not allowed for a Service of type ClusterIP",
+                        "set type: NodePort, or remove the field");
             }
             ports.add(port(port));
         }
@@ -94,7 +99,7 @@ final class ServiceManifests {
                         options),
                 name.place(),
                 addresses,
-                // Kubernetes says to pass over what one does not know.
+                // The Kubernetes API specifies that unknown values are ignored.
                 switch (spec.text("trafficDistribution")) {
                     case "PreferSameNode" -> Nearness.NODE;
                     case "PreferSameZone", "PreferClose" -> Nearness.ZONE;
@@ -124,9 +129,9 @@ final class ServiceManifests {
                                 .findFirst()
                                 .orElseThrow(() ->
                                         field.fault(
-                                                "'%s' is no step of nearness, or stands twice"
+                                                "'%s' is not a topology level, or is listed twice"
                                                         .formatted(word.strip()),
-                                                "write node,site,zone,region,all, or some of these")));
+                                                "use node,site,zone,region,all or a subset of these")));
             }
         }
         return steps;
@@ -138,11 +143,13 @@ final class ServiceManifests {
             case "Local" -> true;
             default ->
                     throw spec.get(policy, "")
-                            .fault("is no traffic policy", "write Cluster or Local");
+                            .fault("is not a valid traffic policy", "use Cluster or Local");
         };
     }
 
-    /** None for a headless service, and for one that is but another name. */
+    /**
+     * Returns the cluster IPs of a Service. Headless and ExternalName Services have none.
+     */
     private static List<Located<IpAddress>> clusterIps(YamlField spec) throws ManifestFault {
         if (spec.text("type").equals("ExternalName")) {
             return List.of();
@@ -159,7 +166,7 @@ final class ServiceManifests {
             }
             var address = Literals.address(new Located<>(field.text(), field.place()));
             if (addresses.stream().anyMatch(other -> other.value().isV6() == address.isV6())) {
-                throw field.fault("is a second address of its family", "keep one of each");
+                throw field.fault("is a second address of the same IP family", "specify at most one IPv4 and one IPv6 address");
             }
             addresses.add(new Located<>(address, field.place()));
         }
@@ -169,7 +176,7 @@ final class ServiceManifests {
     private static Port port(YamlField item) throws ManifestFault {
         var protocol = item.text("protocol");
         if (!protocol.isEmpty() && !PROTOCOLS.contains(protocol)) {
-            throw item.fault("'%s' is no protocol".formatted(protocol), "write TCP, UDP or SCTP");
+            throw item.fault("'%s' is not a supported protocol".formatted(protocol), "use TCP, UDP or SCTP");
         }
         int port = number(item.get("port", "port: 80"), PORT_MAX);
         var target = item.find("targetPort");
@@ -188,7 +195,7 @@ final class ServiceManifests {
             return 0;
         }
         if (!affinity.text().equals("ClientIP")) {
-            throw affinity.fault("is no affinity", "write ClientIP or None");
+            throw affinity.fault("is not a valid session affinity", "use ClientIP or None");
         }
         var config = spec.find("sessionAffinityConfig");
         var client = config == null ? null : config.find("clientIP");
@@ -197,8 +204,7 @@ final class ServiceManifests {
     }
 
     /**
-     * Pods belong to their service whether they are ready or not: their nodes know better, and
-     * those of a node that is cut off are ready to all but the API server.
+     * Parses an EndpointSlice. Pods are included whether or not they are ready, because their own nodes have better information: on a node that is cut off from the API server, pods are marked unready although they still work.
      */
     static Declaration endpoints(YamlField document) throws ManifestFault {
         var metadata = document.get("metadata", "metadata: { namespace: shop, name: till-1 }");
@@ -237,7 +243,7 @@ final class ServiceManifests {
                             ? Literals.name(target.get("name", "name: till-0"))
                             : "";
             var node = endpoint.text("nodeName");
-            // Kubernetes gives no meaning to any but the first.
+            // Kubernetes defines no meaning for any address but the first.
             var first =
                     name.isEmpty() || node.isEmpty()
                             ? endpoint.get("addresses", "addresses: [10.244.1.7]").items()
@@ -253,8 +259,8 @@ final class ServiceManifests {
         var address = Literals.address(new Located<>(field.text(), field.place()));
         if (!address.isOfUseToOthers()) {
             throw field.fault(
-                    address + " is of the client's own machine or link",
-                    "write where the endpoint is");
+                    address + " is a loopback, link-local or similar address that other hosts" + " cannot reach",
+                    "use the endpoint's routable address");
         }
         return address;
     }
@@ -288,7 +294,7 @@ final class ServiceManifests {
     private static int number(YamlField field, int max) throws ManifestFault {
         int number = field.number();
         if (number < 1 || number > max) {
-            throw field.fault(number + " is out of range", "write a number from 1 to " + max);
+            throw field.fault(number + " is out of range", "use a number from 1 to " + max);
         }
         return number;
     }

@@ -15,7 +15,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What {@link ServiceManifests} reads, written again. */
+/**
+ * Converts Service and EndpointSlice declarations back into the manifests that {@link ServiceManifests} parses.
+ */
 final class ServiceWriter {
     private ServiceWriter() {}
 
@@ -154,7 +156,9 @@ final class ServiceWriter {
                 Map.of("namespace", id.substring(0, slash), "name", id.substring(slash + 1)));
     }
 
-    /** Unless it says nothing. */
+    /**
+     * Adds a field unless its value is empty, zero or false.
+     */
     private static void put(Map<String, Object> fields, String name, Object value) {
         if (!List.of("", 0, false, List.of(), Map.of()).contains(value)) {
             fields.put(name, value);

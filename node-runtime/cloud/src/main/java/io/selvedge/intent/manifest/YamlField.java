@@ -31,33 +31,38 @@ import org.snakeyaml.engine.v2.representer.StandardRepresenter;
 import org.snakeyaml.engine.v2.scanner.StreamReader;
 
 /**
- * A field of a YAML document: it knows its path from the top, and every fault of it names file,
- * line, field and fix.
+ * A field of a YAML document, together with its path from the document root. Every error about the field includes the file, the line, the path and a suggested fix.
  */
 public record YamlField(String file, String path, Node node) {
-    /** The longest file that people may write, in bytes. */
+    /**
+     * The maximum size of a manifest file, in bytes.
+     */
     public static final int LENGTH_MAX = 4 << 20;
 
-    /** The fault of a file that is longer than what is read. */
+    /**
+     * Returns the error for a file that exceeds the size limit.
+     */
     public static ManifestFault tooLong(String file) {
         return new ManifestFault(
                 new SourceLocation(file, 1, 1, "")
                         .error(
-                                "is longer than %d MiB".formatted(LENGTH_MAX >> 20),
-                                "make several files of it"));
+                                "is larger than %d MiB".formatted(LENGTH_MAX >> 20),
+                                "split it into several files"));
     }
 
-    /** Takes a document. */
+    /**
+     * Receives the YAML documents of a file, one at a time.
+     */
     interface Reader {
         void read(YamlField document) throws ManifestFault;
     }
 
     /**
-     * Gives the documents of a text but the empty ones, each when the former is done with: together
-     * they could be too large. JSON is read as the YAML that it is.
+     * Parses a text and passes each non-empty document to the reader. Documents are parsed one at a time, because together they might not fit in memory. JSON is parsed as a subset of YAML.
      */
     static void each(String file, String text, Reader reader) throws ManifestFault {
-        // In one piece: the time of a long word grows with the square of its pieces.
+        // Buffer the whole text: the time to parse a long token grows quadratically with the number
+        // of buffer refills.
         var settings =
                 LoadSettings.builder()
                         .setLabel(file)
@@ -80,7 +85,7 @@ public record YamlField(String file, String path, Node node) {
                     placeOf(file, "", limit.getProblemMark())
                             .error(
                                     limit.getProblem(),
-                                    "make several documents of it, flat and without aliases"));
+                                    "split it into several flat documents without aliases"));
         } catch (MarkedYamlEngineException syntax) {
             throw notYaml(placeOf(file, "", syntax.getProblemMark()), syntax.getProblem());
         } catch (YamlEngineException other) {
@@ -88,7 +93,9 @@ public record YamlField(String file, String path, Node node) {
         }
     }
 
-    /** An object that was never a text: of mappings, lists and plain values. */
+    /**
+     * Wraps an object that is already structured data, consisting of maps, lists and scalar values.
+     */
     static YamlField of(String file, Map<String, ?> object) {
         var plain = new StandardRepresenter(DumpSettings.builder().build());
         return new YamlField(file, "", plain.represent(object));
@@ -102,22 +109,29 @@ public record YamlField(String file, String path, Node node) {
         return new ManifestFault(place().error(problem, fix));
     }
 
-    /** The named field of this mapping; null when it is absent or null. */
+    /**
+     * Returns the named field of this mapping, or null if the field is absent or null.
+     */
     public @Nullable YamlField find(String name) throws ManifestFault {
         var found = fields().get(name);
         return found == null || found.isNull() ? null : found;
     }
 
+/**
+     * Returns the named field of this mapping, and throws if it is absent or null. The example is shown in the error as the suggested fix.
+     */
     public YamlField get(String name, String example) throws ManifestFault {
         var found = find(name);
         if (found == null) {
             throw new ManifestFault(
-                    placeOf(node, child(name)).error("is missing", "add it, as " + example));
+                    placeOf(node, child(name)).error("is missing", "add it, for example " + example));
         }
         return found;
     }
 
-    /** This mapping, in the order written; a key that stands twice is a fault. */
+    /**
+     * Returns the fields of this mapping in document order. A duplicate key is an error.
+     */
     SequencedMap<String, YamlField> fields() throws ManifestFault {
         if (!(node instanceof MappingNode mapping)) {
             throw wrongType("a mapping");
@@ -125,19 +139,21 @@ public record YamlField(String file, String path, Node node) {
         var fields = new LinkedHashMap<String, YamlField>();
         for (var entry : mapping.getValue()) {
             if (!(entry.getKeyNode() instanceof ScalarNode key)) {
-                throw fault("has a key that is not text", "write the key as plain text");
+                throw fault("has a key that is not a string", "use a plain string as the key");
             }
             String name = key.getValue();
             var field = new YamlField(file, child(name), entry.getValueNode());
             if (fields.put(name, field) != null) {
                 throw new ManifestFault(
-                        placeOf(key, child(name)).error("stands twice", "keep one of the two"));
+                        placeOf(key, child(name)).error("is defined twice", "remove one of the two"));
             }
         }
         return fields;
     }
 
-    /** Refuses every field but these. */
+    /**
+     * Checks that this mapping has only the given fields, and throws for the first unknown field.
+     */
     YamlField only(Set<String> known) throws ManifestFault {
         var others = others(known);
         if (!others.isEmpty()) {
@@ -146,14 +162,16 @@ public record YamlField(String file, String path, Node node) {
         return this;
     }
 
-    /** A fault for every field but these. */
+    /**
+     * Returns an error for each field of this mapping that is not among the given fields.
+     */
     public List<ManifestFault> others(Set<String> known) throws ManifestFault {
         var others = new ArrayList<ManifestFault>();
         for (var field : fields().entrySet()) {
             if (!known.contains(field.getKey())) {
                 others.add(
                         field.getValue()
-                                .fault("is not a field of this kind", fix(field.getKey(), known)));
+                                .fault("is not a known field", fix(field.getKey(), known)));
             }
         }
         return others;
@@ -164,7 +182,7 @@ public record YamlField(String file, String path, Node node) {
         missing.removeAll(fields().keySet());
         var near = DidYouMean.near(unknown, missing);
         return near.isEmpty()
-                ? "remove it; known here: " + String.join(", ", new TreeSet<>(known))
+                ? "remove it; the known fields are: " + String.join(", ", new TreeSet<>(known))
                 : DidYouMean.question(near);
     }
 
@@ -183,7 +201,9 @@ public record YamlField(String file, String path, Node node) {
         return node instanceof ScalarNode && node.getTag().equals(Tag.STR);
     }
 
-    /** A field in the same place that says something else. */
+    /**
+     * Returns a field with the same location and the given string as its value.
+     */
     YamlField as(String text) {
         return new YamlField(
                 file,
@@ -209,7 +229,7 @@ public record YamlField(String file, String path, Node node) {
             try {
                 return Integer.parseInt(scalar.getValue());
             } catch (NumberFormatException tooLarge) {
-                throw fault("'" + scalar.getValue() + "' is too large", "write a smaller one");
+                throw fault("'" + scalar.getValue() + "' is too large", "use a smaller number");
             }
         }
         throw wrongType("a number");
@@ -220,12 +240,14 @@ public record YamlField(String file, String path, Node node) {
             if (scalar.getTag().equals(Tag.BOOL)) {
                 return Boolean.parseBoolean(scalar.getValue());
             }
-            throw fault("'" + scalar.getValue() + "' is not a truth value", "write true or false");
+            throw fault("'" + scalar.getValue() + "' is not a boolean", "use true or false");
         }
         throw wrongType("true or false");
     }
 
-    /** A mapping of text to text, such as labels; as in Kubernetes, null is the empty text. */
+    /**
+     * Returns this field as a map of strings, such as labels. As in Kubernetes, a null value is read as an empty string.
+     */
     Map<String, Located<String>> texts() throws ManifestFault {
         var texts = new LinkedHashMap<String, Located<String>>();
         for (var field : fields().entrySet()) {
@@ -270,7 +292,7 @@ public record YamlField(String file, String path, Node node) {
                     case MappingNode _ -> "a mapping";
                     case SequenceNode _ -> "a list";
                     case ScalarNode scalar when scalar.getTag().equals(Tag.STR) -> "text";
-                    case ScalarNode scalar when isNull() -> "nothing";
+                    case ScalarNode scalar when isNull() -> "null";
                     case ScalarNode scalar ->
                             "'"
                                     + scalar.getValue()
@@ -301,6 +323,6 @@ public record YamlField(String file, String path, Node node) {
     private static ManifestFault notYaml(SourceLocation place, @Nullable String problem) {
         var language = place.file().endsWith(".json") ? "JSON" : "YAML";
         return new ManifestFault(
-                place.error("is not %s: %s".formatted(language, problem), "correct the syntax"));
+                place.error("is not valid %s: %s".formatted(language, problem), "correct the syntax"));
     }
 }

@@ -23,26 +23,27 @@ import org.bouncycastle.openssl.PEMParser;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How an API server is reached, and who asks it.
- *
- * @param kubeconfig null for the service account of the pod that this runs in
+ * The location of a Kubernetes API server and the credentials for accessing it.
+ * @param kubeconfig the kubeconfig file; null to use the service account of the pod in which this process runs
  */
 public record ApiAccess(@Nullable Path kubeconfig) {
     private static final int CONNECT_MILLIS = 5_000;
     private static final int ANSWER_MILLIS = 30_000;
     private static final int TOO_MANY = 429;
-    private static final String DISTRUSTED = "its certificate is not believed";
+    private static final String DISTRUSTED = "the server certificate is not trusted";
 
-    /** Read anew each time: tokens and certificates are replaced while we run. */
+    /**
+     * Loads the client configuration. The files are read on every call, because tokens and certificates are rotated at run time.
+     */
     public Config config() throws IOException {
         if (kubeconfig != null && !Files.isReadable(kubeconfig)) {
-            throw new IOException(kubeconfig + " is not there, or not readable");
+            throw new IOException("kubeconfig " + kubeconfig + " does not exist or is not readable");
         }
         var found =
                 kubeconfig == null
                         ? Config.autoConfigure(null)
                         : Config.fromKubeconfig(kubeconfig.toFile());
-        // Who fails says so at once: when to try again is decided here.
+        // Disable the client's own retries, because the callers implement their own backoff.
         return new ConfigBuilder(found)
                 .withClientKeyAlgo(keyAlgorithm(found))
                 .withConnectionTimeout(CONNECT_MILLIS)
@@ -53,7 +54,9 @@ public record ApiAccess(@Nullable Path kubeconfig) {
                 .build();
     }
 
-    /** The client takes each key in PKCS #8 for one of RSA. */
+    /**
+     * Detects the algorithm of the client key, because the Kubernetes client assumes that every PKCS #8 key is an RSA key.
+     */
     private static String keyAlgorithm(Config config) throws IOException {
         if (config.getClientKeyData() == null && config.getClientKeyFile() == null) {
             return config.getClientKeyAlgo();
@@ -74,7 +77,9 @@ public record ApiAccess(@Nullable Path kubeconfig) {
         }
     }
 
-    /** Whether what was sent is refused, and other objects may fare better. */
+    /**
+     * Returns whether the API server rejected only this particular request, so that requests for other objects may still succeed.
+     */
     public static boolean isAboutTheObject(KubernetesClientException failed) {
         return switch (failed.getCode()) {
             case HttpURLConnection.HTTP_UNAUTHORIZED, TOO_MANY -> false;
@@ -82,7 +87,10 @@ public record ApiAccess(@Nullable Path kubeconfig) {
         };
     }
 
-    /** In the server's words where it has some, and with how to get a right that is missing. */
+    /**
+     * Describes a failure for users, with the API server's own message if there is one.
+     * @param rights instructions for obtaining the missing permission, which are appended if the request was forbidden
+     */
     public static String why(Exception failed, String rights) {
         if (failed instanceof KubernetesClientException refused
                 && refused.getStatus() != null
@@ -95,7 +103,9 @@ public record ApiAccess(@Nullable Path kubeconfig) {
         return why(failed);
     }
 
-    /** What kept a client from its answer, for people. */
+    /**
+     * Describes the root cause of a failed request for users.
+     */
     public static String why(Throwable failed) {
         var cause = failed.getCause();
         var said =
@@ -103,9 +113,9 @@ public record ApiAccess(@Nullable Path kubeconfig) {
                         ? why(cause)
                         : Objects.requireNonNullElse(failed.getMessage(), failed.toString());
         return switch (failed) {
-            case ConnectException _ -> "nobody takes the connection";
+            case ConnectException _ -> "failed to connect";
             case CertificateException _ when !said.startsWith(DISTRUSTED) ->
-                    "%s (%s): see to the CA of the kubeconfig, and to both clocks"
+                    "%s (%s): check the CA in the kubeconfig and the clocks of both hosts"
                             .formatted(DISTRUSTED, said);
             default -> said;
         };

@@ -56,7 +56,9 @@ public final class ClusterClient implements AutoCloseable {
         this.client = new KubernetesClientBuilder().withConfig(access.config()).build();
     }
 
-    /** Each says its kind; none where the cluster has no such kind. */
+    /**
+     * Lists the objects at a path and sets {@code apiVersion} and {@code kind} on each. Returns an empty list if the cluster does not have that kind.
+     */
     public List<ObjectNode> list(String path) throws IOException {
         var list = send("GET", path, null);
         var items = new ArrayList<ObjectNode>();
@@ -169,8 +171,7 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * A missing node where there is no such object. A PUT is refused when the object has changed
-     * since.
+     * Sends a request and returns the response, or Jackson's {@code MissingNode} if the object does not exist. A PUT is rejected if the object has changed since it was read.
      */
     public JsonNode send(String method, String path, @Nullable JsonNode body) throws IOException {
         try {
@@ -180,8 +181,8 @@ public final class ClusterClient implements AutoCloseable {
                 return MissingNode.getInstance();
             }
             var why =
-                    "the API server of %s: %s"
-                            .formatted(access, ApiAccess.why(failed, "ask as one who may"));
+                    "request to the API server of %s failed: %s"
+                            .formatted(access, ApiAccess.why(failed, "use an account that has this permission"));
             throw failed.getCode() > 0 ? new IOException(why, failed) : new ConnectException(why);
         }
     }

@@ -8,14 +8,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 
-/** FabEdge's {@code argument.fabedge.io/*} of a Node, as settings of its agent. */
+/**
+ * Translates FabEdge's {@code argument.fabedge.io/*} Node annotations into settings for the node's agent.
+ */
 final class AgentArguments {
 
     private static final String DEVICE = "[a-z][a-z0-9_-]{0,14}";
 
     private record Setting(String name, String values) {}
 
-    /** A kubelet can annotate its own Node, so nothing else gets near a command line. */
+    /**
+     * The supported arguments and their allowed values. A kubelet can annotate its own Node, so nothing else may reach a command line.
+     */
     private static final Map<String, Setting> KNOWN =
             Map.of(
                     "log-level",
@@ -37,17 +41,23 @@ final class AgentArguments {
                     "dummy-interface-name",
                     new Setting("selvedge.node.own-device", DEVICE));
 
-    /** From which klog's levels are for debugging. */
+    /**
+     * The lowest klog verbosity that maps to the DEBUG log level.
+     */
     private static final int DEBUG = 4;
 
     private AgentArguments() {}
 
-    /** As the image's entrypoint reads them: {@code node:setting=value}. */
+    /**
+     * Returns a node's settings as container arguments in the form {@code node:setting=value}, which the image's entrypoint reads.
+     */
     static List<String> of(NodeFacts node) {
         return settings(node.arguments()).stream().map(each -> node.name() + ":" + each).toList();
     }
 
-    /** Those that have an effect, as {@code setting=value}. */
+    /**
+     * Returns the supported and valid arguments in the form {@code setting=value}.
+     */
     static List<String> settings(SortedMap<String, String> arguments) {
         var settings = new ArrayList<String>();
         arguments.forEach((name, value) -> {
@@ -64,20 +74,22 @@ final class AgentArguments {
         return Integer.parseInt(verbosity) < DEBUG ? "INFO" : "DEBUG";
     }
 
-    /** A sentence on each that has no effect. */
+    /**
+     * Returns a warning for each argument that is unsupported or has an invalid value.
+     */
     static List<String> ignored(String whose, SortedMap<String, String> arguments) {
         var said = new ArrayList<String>();
         arguments.forEach((name, value) -> {
             var setting = KNOWN.get(name);
             if (setting == null || !value.matches(setting.values())) {
                 said.add(
-                        "argument.fabedge.io/%s of %s has no effect: %s"
+                        "argument.fabedge.io/%s on %s is ignored: %s"
                                 .formatted(
                                         name,
                                         whose,
                                         setting == null
                                                 ? "Selvedge has no such setting"
-                                                : "it has to match " + setting.values()));
+                                                : "the value must match " + setting.values()));
             }
         });
         return said;

@@ -8,13 +8,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A pod of Selvedge, as far as it matters.
- *
- * @param node where it runs, or is to
- * @param hash of the template that it was made of
- * @param arguments those of its own node
- * @param loose whether no DaemonSet sees to it
- * @param complaint why its containers do not run, as far as its kubelet says; else empty
+ * The fields of a Selvedge pod that the operator needs.
+ * @param node the node on which the pod runs or will be scheduled
+ * @param hash the hash of the template from which the pod was created
+ * @param arguments the container arguments that apply to the pod's own node
+ * @param loose whether this is a bare pod, which no DaemonSet owns
+ * @param complaint the reason that the kubelet reports for a container that is not running; otherwise empty
  */
 public record AgentPod(
         String name,
@@ -28,14 +27,22 @@ public record AgentPod(
         String complaint) {
     private static final int COMPLAINT_MAX = 200;
 
-    /** How far it has come. */
+    /**
+     * The lifecycle phase of an agent pod.
+     */
     public enum Phase {
-        /** No node has taken it. */
+        /**
+         * The pod has not been scheduled on a node.
+         */
         UNPLACED,
-        /** Its container does not run: not yet, or between two failures. */
+        /**
+         * The pod's container is not running, because it has not started yet or is waiting to restart.
+         */
         WAITING,
         RUNNING,
-        /** For good, as one that was evicted. */
+        /**
+         * The pod has terminated permanently, for example by eviction.
+         */
         ENDED,
         DELETED
     }
@@ -78,7 +85,7 @@ public record AgentPod(
             var said = "";
             if (ended.path("exitCode").asInt() != 0) {
                 said =
-                        "it ended with %d: %s"
+                        "exited with code %d: %s"
                                 .formatted(
                                         ended.path("exitCode").asInt(),
                                         ended.path("message")

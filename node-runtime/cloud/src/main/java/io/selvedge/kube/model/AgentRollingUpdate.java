@@ -13,31 +13,35 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Replaces pods that are not as wanted, one at a time: while their node carries to its peers, and
- * the next when it does so again. Whose turn it is stands in the cluster before anything is
- * deleted, so an operator that starts anew goes on there.
+ * Performs a rolling update of outdated agent pods, one pod at a time. A pod is deleted only while its node is healthy, and the next pod follows once that node is healthy again.
+ * <p>The pod being replaced is recorded in a ConfigMap before it is deleted, so a restarted operator resumes at the same point.
  */
 public final class AgentRollingUpdate {
 
-    /** What a node says of itself when it is asked over the fabric. */
+    /**
+     * The health that a node reports when the operator polls it over the fabric.
+     */
     public enum Word {
         CARRIES,
-        /** To all peers that answer themselves: enough to be back, and not to be spared. */
+        /**
+         * The node reaches all responsive peers, but not all peers. This is enough to complete a replacement, but not to start one.
+         */
         CARRIES_TO_LIVING,
         AILS,
         NONE
     }
 
-    /** The node whose pod is being replaced, and the uid of that pod; both empty between two. */
+    /**
+     * The node whose pod is being replaced, and the UID of the old pod. Both are empty between replacements.
+     */
     record Turn(String node, String pod) {
         static final Turn NOBODYS = new Turn("", "");
     }
 
     /**
-     * What is to be done now.
-     *
-     * @param says how the roll stands, for people
-     * @param waits whether it is not over
+     * The next step of the rolling update.
+     * @param message the progress of the update, for display to users
+     * @param waits whether the update is still in progress
      */
     record Move(Turn turn, List<ApiWrite> deletions, String says, boolean waits) {}
 
@@ -48,9 +52,10 @@ public final class AgentRollingUpdate {
     private final List<ApiWrite> deletions = new ArrayList<>();
 
     /**
-     * @param pods of those nodes
-     * @param hash of the template that a pod should be of
-     * @param word by a node's name; asked for no more than needed
+     * Creates the update for one reconcile round.
+     * @param pods the pods on the given nodes
+     * @param hash returns the desired template hash for a pod
+     * @param word returns the health of a node by name; called only when needed
      */
     AgentRollingUpdate(
             Map<String, NodeFacts> nodes,
@@ -90,7 +95,7 @@ public final class AgentRollingUpdate {
     }
 
     /**
-     * The operator's own pod never tries an image first: nobody would be left to take that back.
+     * Selects the next pod to replace. The operator's own pod is never the first to try a new image, because no operator would be left to roll back a broken image.
      */
     private Move next(List<AgentPod> due) {
         due.sort(
@@ -115,7 +120,7 @@ public final class AgentRollingUpdate {
                 : new Move(
                         Turn.NOBODYS,
                         deletions,
-                        "%d pods wait until their nodes carry to their peers, as that of %s: 'selvedge doctor' says why it does not"
+                        ("rolling update paused: %d agent pods are on unhealthy" + " nodes (first: %s); run 'selvedge doctor' for details")
                                 .formatted(due.size(), due.getFirst().node()),
                         true);
     }
@@ -124,7 +129,7 @@ public final class AgentRollingUpdate {
         return new Move(
                 turn,
                 deletions,
-                "the pod of %s is replaced, and no other until that node carries again; %s; to go on without it, delete this ConfigMap"
+                ("replacing the pod on %s and waiting for that node to become" + " healthy; %s; to continue without waiting, delete this ConfigMap")
                         .formatted(turn.node(), why(turn)),
                 true);
     }
@@ -136,20 +141,22 @@ public final class AgentRollingUpdate {
                         .findFirst()
                         .orElse(null);
         if (pod == null || pod.uid().equals(turn.pod())) {
-            return "its successor is yet to come";
+            return "the new pod has not been created yet";
         }
         if (pod.phase() != Phase.RUNNING) {
             return pod.complaint().isEmpty()
-                    ? "it starts"
-                    : "it does not run (%s)".formatted(pod.complaint());
+                    ? "the new pod is starting"
+                    : "the new pod is not running (%s)".formatted(pod.complaint());
         }
         return word.apply(turn.node()) == Word.NONE
-                ? "it runs, and does not answer: see 'kubectl -n selvedge logs %s'"
+                ? ("the new pod is running but not responding: see 'kubectl -n" + " selvedge logs %s'")
                         .formatted(pod.name())
-                : "it runs, and does not carry yet: see 'kubectl selvedge doctor'";
+                : "the new pod is running but its tunnels are not healthy yet: see" + " 'kubectl selvedge doctor'";
     }
 
-    /** Whether it serves nobody: also one that the roll has stopped at, once another is wanted. */
+    /**
+     * Returns whether an outdated pod can be deleted immediately because it serves no traffic. This includes a replacement pod at which the update is stuck, once the desired template has changed again.
+     */
     private boolean isNoLoss(AgentPod pod, Turn turn) {
         if (pod.phase() == Phase.UNPLACED) {
             return true;

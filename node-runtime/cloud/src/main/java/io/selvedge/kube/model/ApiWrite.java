@@ -4,16 +4,28 @@ package io.selvedge.kube.model;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
-/** One request that changes a cluster. None rests on another of its round, and twice is as once. */
+/**
+ * A write request to the Kubernetes API server. Each write is idempotent and independent of the other writes of the same reconcile round.
+ */
 public sealed interface ApiWrite {
 
-    /** By server-side apply. */
+    /**
+     * Creates or updates an object with server-side apply.
+     */
     record Apply(ManagedKind kind, JsonNode object) implements ApiWrite {}
 
+/**
+     * Creates a bare pod.
+     */
     record CreatePod(JsonNode pod) implements ApiWrite {}
 
-    /** Of this very object, and no successor of its name. A DaemonSet leaves its pods. */
+    /**
+     * Deletes the object with this UID, and never a later object of the same name. Deleting a DaemonSet orphans its pods.
+     */
     record Delete(ManagedKind kind, String name, String uid) implements ApiWrite {}
 
+/**
+     * Sets one annotation on the Node with this name and UID.
+     */
     record AnnotateNode(String name, String uid, String key, String value) implements ApiWrite {}
 }

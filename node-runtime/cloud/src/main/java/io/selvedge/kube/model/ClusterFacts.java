@@ -15,12 +15,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the operator goes by.
- *
- * @param uid of the Fabric
- * @param workloads null where no pods are wanted of it
- * @param clusters by their names, where other clusters have pods and services
- * @param nodes those that count and are there
+ * The inputs from which the operator computes the desired Kubernetes objects.
+ * @param uid the UID of the Fabric object
+ * @param workloads the pod settings of the Fabric; null if the operator manages no pods
+ * @param clusters the pod and service CIDRs of other clusters, by cluster name
+ * @param nodes the Nodes that exist in Kubernetes and are accepted in the intent
  */
 public record ClusterFacts(
         Intent.FabricIntent fabric,
@@ -30,10 +29,9 @@ public record ClusterFacts(
         SortedMap<String, NodeFacts> nodes) {
 
     /**
-     * What a Fabric says of pods.
-     *
-     * @param said its {@code spec.workloads}, as its CRD describes that
-     * @param generation of the Fabric
+     * The pod settings of a Fabric.
+     * @param spec the Fabric's {@code spec.workloads}, as defined by its CRD
+     * @param generation the {@code metadata.generation} of the Fabric
      */
     public record Workloads(JsonNode said, long generation) {
         String image() {
@@ -45,12 +43,16 @@ public record ClusterFacts(
                     .asText(image().replace("selvedge-edge", "selvedge-strongswan"));
         }
 
-        /** Whether edges have bare pods, and no DaemonSet. */
+        /**
+         * Returns whether edges run bare pods instead of a DaemonSet.
+         */
         boolean bare() {
             return said.path("edges").asText().equals("Pods");
         }
 
-        /** Those of all edges. */
+        /**
+         * Returns the agent arguments that apply to all edges.
+         */
         SortedMap<String, String> arguments() {
             var arguments = new TreeMap<String, String>();
             said.path("arguments")
@@ -61,12 +63,11 @@ public record ClusterFacts(
     }
 
     /**
-     * A Node.
-     *
-     * @param edge false too for one that is still FabEdge's
-     * @param heard whether Kubernetes hears its kubelet
-     * @param arguments of FabEdge's annotations, without their prefix
-     * @param pooled the pod CIDRs that it was given of a pool, while its Node does not name them
+     * The properties of a Kubernetes Node that the operator needs.
+     * @param edge whether the node is a Selvedge edge; false for an edge that FabEdge still manages
+     * @param kubeletReachable whether the kubelet is reporting to the API server
+     * @param arguments the values of the {@code argument.fabedge.io/} annotations, by name without that prefix
+     * @param pooled the pod CIDRs that were allocated to the node from a pool and are not yet recorded on the Node
      */
     public record NodeFacts(
             String name,
@@ -80,7 +81,9 @@ public record ClusterFacts(
         return fabric.cloud() == null ? Cni.SELVEDGE : fabric.cloud().cni();
     }
 
-    /** What has to be looked at; for no other does the operator need a right. */
+    /**
+     * Returns the kinds that the operator must list. The operator needs no permissions for other kinds.
+     */
     public Set<ManagedKind> kinds() {
         var kinds =
                 workloads == null
@@ -92,14 +95,18 @@ public record ClusterFacts(
         return kinds;
     }
 
-    /** The edges whose pods the operator makes itself. */
+    /**
+     * Returns the edges for which the operator creates bare pods.
+     */
     public List<NodeFacts> bareEdges() {
         return workloads != null && workloads.bare()
                 ? nodes.values().stream().filter(NodeFacts::edge).toList()
                 : List.of();
     }
 
-    /** Has an object end with the Fabric. */
+    /**
+     * Makes the Fabric the owner of the object, so that Kubernetes deletes the object together with the Fabric.
+     */
     ObjectNode owned(ObjectNode object) {
         return PodTemplates.ownedBy(
                 object, "selvedge.io/v1alpha1", "Fabric", fabric.cluster(), uid);

@@ -5,17 +5,16 @@ package io.selvedge.kube.model;
 import java.util.Map;
 
 /**
- * By what agents join.
- *
- * @param root the fabric's public key, in hexadecimal
- * @param entrance for those that have a token; empty where nobody is let in
- * @param audience that such a token is made for
- * @param invitations by node, for those that have neither a token nor keys
+ * The information that agents need to join the fabric.
+ * @param root the fabric's root public key, in hexadecimal
+ * @param entrance the join endpoint for agents that have a service account token; empty if automatic joining is disabled
+ * @param audience the audience for which such a token must be issued
+ * @param invitations the invitations for nodes that have neither a token nor keys, by node name
  */
 public record JoinConfig(
         String root, String entrance, String audience, Map<String, String> invitations) {
     @Override
     public String toString() {
-        return "Welcome" + invitations.keySet();
+        return "JoinConfig" + invitations.keySet();
     }
 }

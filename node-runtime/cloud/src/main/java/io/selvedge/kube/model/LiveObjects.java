@@ -7,14 +7,18 @@ import com.fasterxml.jackson.databind.node.MissingNode;
 import java.util.List;
 import java.util.Map;
 
-/** What a cluster has of the operator's just now; all but pods by kind and name. */
+/**
+ * The operator's objects as they currently exist in the Kubernetes cluster. All objects except pods are indexed by kind and name.
+ */
 public record LiveObjects(Map<ManagedKind, Map<String, JsonNode>> objects, List<AgentPod> pods) {
 
     Map<String, JsonNode> of(ManagedKind kind) {
         return objects.getOrDefault(kind, Map.of());
     }
 
-    /** A missing node where there is none. */
+    /**
+     * Returns the named object, or Jackson's {@code MissingNode} if it does not exist.
+     */
     JsonNode get(ManagedKind kind, String name) {
         return of(kind).getOrDefault(name, MissingNode.getInstance());
     }

@@ -8,7 +8,9 @@ import io.selvedge.intent.ApiKind;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** A kind of objects that the operator keeps. */
+/**
+ * A kind of Kubernetes object that the operator reconciles.
+ */
 public enum ManagedKind implements ApiKind {
     DAEMON_SET("apps/v1", "DaemonSet"),
     POD("v1", "Pod"),
@@ -55,19 +57,24 @@ public enum ManagedKind implements ApiKind {
         return isNamespaced() ? NAMESPACE : null;
     }
 
-    /** The labels of those that are its business. */
+    /**
+     * Returns the label selector for the objects of this kind that concern the operator.
+     */
     @Override
     public String selector() {
         return switch (this) {
             case POD -> PodTemplates.PLACEMENT;
             case DAEMON_SET -> NAME + "=selvedge";
             case SECRET ->
-                    "owner!=helm"; // Its own, and one that people have made for the connector.
+                    "owner!=helm"; // Matches the operator's Secrets and the one that users create
+                                   // for the connector.
             case CONFIG_MAP, IP_POOL -> MANAGED_BY + "=" + MANAGER;
         };
     }
 
-    /** One that says nothing yet. None has a finalizer, so nothing ever waits for the operator. */
+    /**
+     * Returns a new object that has only its type, name, namespace and labels. No object has a finalizer, so a deletion never waits for the operator.
+     */
     ObjectNode named(String name) {
         var object =
                 JsonNodeFactory.instance

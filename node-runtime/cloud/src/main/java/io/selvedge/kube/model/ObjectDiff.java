@@ -14,13 +14,17 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** From the objects of a kind that there are to those that are wanted; nothing between equals. */
+/**
+ * Computes the API writes that turn the existing objects of one kind into the desired objects. Objects that already match cause no write.
+ */
 final class ObjectDiff {
 
     private static final String HASH = "selvedge.io/hash";
     private static final int HASH_LENGTH = 12;
 
-    /** The server spells these in its own way, 1Gi for 1024Mi: the hash tells of their changes. */
+    /**
+     * The field that is excluded from comparison, because the API server normalizes quantities (1024Mi becomes 1Gi). The hash annotation detects changes to it.
+     */
     static final String RESOURCES = "resources";
 
     private ObjectDiff() {}
@@ -31,7 +35,8 @@ final class ObjectDiff {
         var others = new TreeMap<>(live.of(kind));
         if (kind == ManagedKind.DAEMON_SET) {
             others.remove(
-                    PodTemplates.CLOUD); // It is Helm's, whatever a former release wrote on it.
+                    PodTemplates.CLOUD); // Helm owns this DaemonSet, even if an earlier release
+                                         // labeled it as the operator's.
         }
         for (var each : wanted) {
             var object = hashed(each);
@@ -58,8 +63,7 @@ final class ObjectDiff {
     }
 
     /**
-     * A copy that tells by an annotation what it said, so that a field that goes is a difference
-     * too.
+     * Returns a copy that is annotated with a hash of the object's content, so that a removed field is also detected as a difference.
      */
     static ObjectNode hashed(ObjectNode object) {
         var copy = object.deepCopy();
@@ -77,7 +81,9 @@ final class ObjectDiff {
                 .substring(0, HASH_LENGTH);
     }
 
-    /** Whether it says all that is wanted; the server and others may have added to it. */
+    /**
+     * Returns whether the existing object contains all desired values. The API server and other controllers may have added more.
+     */
     private static boolean holds(JsonNode there, JsonNode wanted) {
         if (wanted.isObject()) {
             return wanted.properties().stream()

@@ -15,19 +15,23 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the operator does about a cluster as it is now.
- *
- * @param waits whether more is to be done that no change of an object will tell of
+ * The result of one reconcile round of the operator: the API writes for the current state of the cluster.
+ * @param waits whether another round is needed even if no watched object changes
  */
 public record OperatorPlan(List<ApiWrite> writes, boolean waits) {
 
-    /** Calico's own size of a block, in bits of an address. */
+    /**
+     * The number of host bits in an address block of Calico's default size.
+     */
     private static final int BLOCK_BITS = 6;
 
     public OperatorPlan {
         writes = List.copyOf(writes);
     }
 
+/**
+     * Computes the writes that bring the live objects to the desired state. The last argument returns the health of a node by name, and is called only when a rolling update needs it.
+     */
     public static OperatorPlan of(
             ClusterFacts facts,
             JoinConfig welcome,
@@ -58,8 +62,7 @@ public record OperatorPlan(List<ApiWrite> writes, boolean waits) {
     }
 
     /**
-     * Calico gives nothing out of them, and does not masquerade what goes there (N13). Named as
-     * FabEdge's.
+     * Returns disabled IPPools for the edge pod pools and for the CIDRs of other clusters. Calico allocates no addresses from them and does not masquerade traffic to them. The pools have the same names as in FabEdge.
      */
     private static List<ObjectNode> pools(ClusterFacts facts) {
         var own = facts.fabric();

@@ -16,7 +16,9 @@ import java.util.Locale;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/** Pods and DaemonSets, all made of {@code deploy/chart/operator/cloud.yaml}. */
+/**
+ * Builds the operator's pods and DaemonSets, all derived from {@code deploy/chart/operator/cloud.yaml}.
+ */
 final class PodTemplates {
 
     static final String CLOUD = "cloud";
@@ -28,7 +30,9 @@ final class PodTemplates {
     static final String AFFINITY =
             "/spec/affinity/nodeAffinity/requiredDuringSchedulingIgnoredDuringExecution";
 
-    /** The names of the ConfigMap and of the keys that agents join by. */
+    /**
+     * The name of the ConfigMap that stores the join endpoint, and also the key within it.
+     */
     static final String ENTRANCE = "entrance";
 
     static final String INVITATION = "invitation";
@@ -39,7 +43,9 @@ final class PodTemplates {
 
     private PodTemplates() {}
 
-    /** That of edges or cloud agents, which join by the token that their kubelet gives them. */
+    /**
+     * Returns the pod template for edges or cloud agents that join with a projected service account token.
+     */
     static ObjectNode withToken(String component, Workloads workloads, JoinConfig welcome) {
         var pod = under(welcome, agent(component, workloads));
         var roles =
@@ -73,7 +79,7 @@ final class PodTemplates {
     }
 
     /**
-     * That of one edge. Unless it has yet to join, it names nothing that an API would have to give.
+     * Returns the template for the bare pod of one edge. Once the edge has joined, the template references nothing that the kubelet would have to fetch from the API server.
      */
     static ObjectNode ofBareEdge(NodeFacts node, Workloads workloads, JoinConfig welcome) {
         var pod = under(welcome, agent(EDGE, workloads));
@@ -86,8 +92,7 @@ final class PodTemplates {
     }
 
     /**
-     * Named by what it is: a request that is repeated makes no second, and KubeEdge sees no changed
-     * pod under an old name.
+     * Returns a pod whose name includes a hash of its content. A repeated request therefore creates no duplicate, and KubeEdge never sees a changed pod under an old name.
      */
     static ObjectNode pod(NodeFacts node, ObjectNode template) {
         var pod = told(template, List.of(node)).put("apiVersion", "v1").put("kind", "Pod");
@@ -97,7 +102,9 @@ final class PodTemplates {
         return pod;
     }
 
-    /** The arguments are no part of the template's hash: those of one node roll that node alone. */
+    /**
+     * Returns a DaemonSet for the template. Per-node arguments are not part of the template hash, so changing them restarts only that node's pod.
+     */
     static ObjectNode daemonSet(
             String component, ObjectNode template, Collection<NodeFacts> nodes) {
         var set = ManagedKind.DAEMON_SET.named(component);
@@ -149,7 +156,9 @@ final class PodTemplates {
                 .put("optional", true);
     }
 
-    /** So that a host with the keys of another fabric says so. */
+    /**
+     * Adds the fabric's root key to the pod, so that a host with the keys of another fabric can report the mismatch.
+     */
     private static ObjectNode under(JoinConfig welcome, ObjectNode pod) {
         pod.withArray(CONTAINER + "/env")
                 .addObject()

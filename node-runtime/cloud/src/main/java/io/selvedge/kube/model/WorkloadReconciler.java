@@ -18,20 +18,26 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** One round's look at DaemonSets, pods, and what these join by. */
+/**
+ * Computes one reconcile round for the agent DaemonSets, the pods, and the ConfigMaps and Secrets that agents use to join.
+ */
 final class WorkloadReconciler {
 
     /**
-     * The ConfigMap in which the operator says how things stand, to people and to its successor.
+     * The name of the ConfigMap in which the operator records its progress, for users and for the next operator instance.
      */
     private static final String STATE = "operator";
 
-    /** The Secret of which a connector begins a fabric. */
+    /**
+     * The name of the Secret from which the first connector initializes the fabric.
+     */
     private static final String AUTHORITY = "authority";
 
     private static final int NOTES_MAX = 20;
 
-    /** So many are made in a round, which holds them all. */
+    /**
+     * The maximum number of pods created per round, because a round has all of them in memory.
+     */
     private static final int NEW_PODS_MAX = 100;
 
     private final ClusterFacts facts;
@@ -39,10 +45,14 @@ final class WorkloadReconciler {
     private final JoinConfig welcome;
     private final LiveObjects live;
 
-    /** Helm's DaemonSet, of which the operator replaces pods and writes no field. */
+    /**
+     * The cloud DaemonSet, which Helm owns. The operator replaces its pods but never modifies the DaemonSet.
+     */
     private final JsonNode cloud;
 
-    /** By component, of the DaemonSets that are wanted. */
+    /**
+     * The pod templates of the desired DaemonSets, by component.
+     */
     private final SortedMap<String, ObjectNode> templates = new TreeMap<>();
 
     WorkloadReconciler(
@@ -80,7 +90,8 @@ final class WorkloadReconciler {
         var turn =
                 new AgentRollingUpdate.Turn(
                         state.path("node").asText(), state.path("pod").asText());
-        // A pod that is deleted before would come again as it was.
+        // Delete no pod before the DaemonSets are up to date, or it would be recreated from the old
+        // template.
         boolean settled =
                 sets.isEmpty()
                         && isOfOneRelease()
@@ -99,8 +110,8 @@ final class WorkloadReconciler {
                                 turn,
                                 List.of(),
                                 isOfOneRelease()
-                                        ? "Kubernetes has yet to take note of the DaemonSets"
-                                        : "the Fabric names another image than the chart: change images by 'helm upgrade'",
+                                        ? "waiting for Kubernetes to observe the updated DaemonSets"
+                                        : "the image in the Fabric differs from the image in" + " the chart: change images with 'helm upgrade'",
                                 true);
         writes.addAll(ObjectDiff.between(ManagedKind.CONFIG_MAP, live, configMaps(move)));
         writes.addAll(sets);
@@ -113,14 +124,16 @@ final class WorkloadReconciler {
     }
 
     /**
-     * Whether a Secret is of this fabric's authority, which the connector has: so it is not needed.
+     * Returns whether the Secret contains this fabric's authority. The connector already has that authority, so the Secret is no longer needed.
      */
     private boolean isOwn(JsonNode secret) {
         var root = Base64.getDecoder().decode(secret.path("data").path("root.pub").asText());
         return new String(root, StandardCharsets.UTF_8).strip().equals(welcome.root());
     }
 
-    /** Helm changes its DaemonSet before the Fabric, and connectors are to come last. */
+    /**
+     * Returns whether the cloud DaemonSet and the Fabric come from the same Helm release. Helm updates the DaemonSet before the Fabric, but connectors must be updated last.
+     */
     private boolean isOfOneRelease() {
         var agents = cloud.at("/metadata/annotations").path("selvedge.io/agents");
         return agents.isMissingNode() || agents.asText().equals(workloads.image());
@@ -167,7 +180,7 @@ final class WorkloadReconciler {
         var notes = new ArrayList<String>();
         if (welcome.entrance().isEmpty()) {
             notes.add(
-                    "no agent can join by itself: the cloud node that reads the intent needs selvedge.node.authority.tokens.accepted = on, and a public address");
+                    "agents cannot join automatically: the cloud node that reads" + " the intent needs a public address and the setting" + " selvedge.node.authority.tokens.accepted = on");
         } else {
             maps.add(facts.owned(ManagedKind.CONFIG_MAP.named(PodTemplates.ENTRANCE)));
             maps.getLast().putObject("data").put(PodTemplates.ENTRANCE, welcome.entrance());
@@ -175,7 +188,7 @@ final class WorkloadReconciler {
         var handed = live.get(ManagedKind.SECRET, AUTHORITY);
         if (!handed.isMissingNode() && !isOwn(handed)) {
             notes.add(
-                    "the Secret 'authority' is not used, for the connector has another authority from before: delete it; to begin anew, uninstall with uninstall.authority=true");
+                    "the Secret 'authority' is ignored because the connector" + " already has a different authority: delete the Secret, or" + " uninstall with uninstall.authority=true to start over");
         }
         notes.addAll(AgentArguments.ignored("all edges", workloads.arguments()));
         facts.nodes().values().stream()
@@ -195,7 +208,9 @@ final class WorkloadReconciler {
         return maps;
     }
 
-    /** Also one that is still ending is one too many. */
+    /**
+     * Returns the writes that create pods for bare edges that have none. A terminating pod also blocks the creation, so that a node never has two pods.
+     */
     private List<ApiWrite> missingPods() {
         var taken = live.pods().stream().map(AgentPod::node).collect(Collectors.toSet());
         return facts.bareEdges().stream()
@@ -207,7 +222,9 @@ final class WorkloadReconciler {
                 .toList();
     }
 
-    /** Of a node that counts, and with a successor if it is deleted. */
+    /**
+     * Returns whether the pod takes part in rolling updates: its node is accepted, and the pod would be recreated if it were deleted.
+     */
     private boolean isKept(AgentPod pod) {
         var node = facts.nodes().get(pod.node());
         return node != null
@@ -220,7 +237,9 @@ final class WorkloadReconciler {
                                         : templates.containsKey(pod.component())));
     }
 
-    /** What a DaemonSet would delete, if it had one. */
+    /**
+     * Returns whether the pod is a bare edge pod that a DaemonSet would delete, because it has terminated or its node is no longer an edge.
+     */
     private boolean isLeftOver(AgentPod pod) {
         var node = facts.nodes().get(pod.node());
         return node != null

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What the operator wants of a Kubernetes cluster (K2), and the writes that lead there: pure
- * functions of what it is told.
+ * Computes the Kubernetes objects that the operator manages, and the API writes that bring a cluster to that desired state. All logic consists of pure functions.
  */
 @NullMarked
 package io.selvedge.kube.model;

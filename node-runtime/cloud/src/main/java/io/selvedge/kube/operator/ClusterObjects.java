@@ -28,7 +28,9 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the operator needs of the objects that are watched for the intent anyway. Thread-safe. */
+/**
+ * Caches the fields that the operator needs from the Fabric, Node and Cluster objects, which are already watched for the intent. Thread-safe.
+ */
 public final class ClusterObjects implements ObjectListener {
 
     private static final String ARGUMENT = "argument.fabedge.io/";
@@ -57,8 +59,8 @@ public final class ClusterObjects implements ObjectListener {
         if (kind == IntentKind.FABRIC && metadata.getDeletionTimestamp() != null) {
             gone(
                     kind,
-                    metadata.getName()); // What it owns would be made again for as long as it waits
-            // for that.
+                    metadata.getName()); // Otherwise the operator would recreate the objects whose
+                                         // deletion the Fabric is waiting for.
             return;
         }
         switch (kind) {
@@ -93,12 +95,16 @@ public final class ClusterObjects implements ObjectListener {
         listed.add(kind);
     }
 
-    /** Released when an IPPool changes. */
+    /**
+     * Returns a semaphore that is released whenever an IPPool changes.
+     */
     Semaphore pools() {
         return pools;
     }
 
-    /** Null until all was heard, without its Fabric, and where nothing is wanted of an operator. */
+    /**
+     * Returns the operator's inputs. Returns null if Nodes and Clusters have not been listed yet, if the Fabric does not exist, or if the Fabric has neither workloads nor pod pools.
+     */
     @Nullable ClusterFacts facts(Intent intent, Supplier<Map<String, NodeGrant>> granted) {
         var fabric = fabrics.get(intent.fabric().cluster());
         if (fabric == null
@@ -127,7 +133,9 @@ public final class ClusterObjects implements ObjectListener {
                 intent.fabric(), fabric.uid(), fabric.workloads(), new TreeMap<>(clusters), facts);
     }
 
-    /** A grant may be older than the intent. */
+    /**
+     * Returns the grant's pod CIDRs that are within a current pod pool. The grant may be older than the intent.
+     */
     private static List<Cidr> ofPools(NodeGrant grant, Intent intent) {
         return grant.podCidrs().stream()
                 .filter(cidr ->
@@ -154,7 +162,9 @@ public final class ClusterObjects implements ObjectListener {
                 : null;
     }
 
-    /** One that has no network yet is not Ready, and heard all the same. */
+    /**
+     * Extracts the relevant fields of a Node. The kubelet is considered reachable unless Ready is Unknown, because a Node without a pod network is not Ready although its kubelet reports.
+     */
     private static SeenNode node(GenericKubernetesResource node) {
         boolean heard =
                 node.get("status", "conditions") instanceof List<?> conditions

@@ -20,35 +20,48 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps pods, invitations and IPPools as the Fabric wants them (K2). Nothing of the fabric waits
- * for it.
+ * Reconciles agent pods, invitations and Calico IPPools with the Fabric resource. No other part of the fabric waits for the operator.
  */
 public record Operator(ClusterObjects objects, Host host) implements ResourceLoop.Model {
 
-    /** The cloud node that it lives on. */
+    /**
+     * The cloud node on which the operator runs.
+     */
     public interface Host {
-        /** Whether it is this node's turn, and no other's. */
+        /**
+         * Returns whether this cloud node is the one that currently runs the operator.
+         */
         boolean isOnDuty();
 
-        /** Null before any counts. */
+        /**
+         * Returns the current intent, or null if none has been accepted yet.
+         */
         @Nullable Intent wanted();
 
-        /** By the names of their nodes. */
+        /**
+         * Returns the current grants, by node name.
+         */
         Map<String, NodeGrant> grants();
 
         /**
-         * With invitations for those of these edges that need one; the same ones while they stand.
+         * Returns the join configuration, with an invitation for each of the given edges that needs one. Invitations are reused while they are valid.
          */
         JoinConfig welcome(List<String> edges) throws IOException;
 
-        /** Asks all nodes over the fabric, and waits for them. */
+        /**
+         * Polls all nodes over the fabric for their health, and blocks until the results are in.
+         */
         Map<String, NodePollResult.Told> ask();
 
-        /** Hears why objects are not as wanted, or null. */
+        /**
+         * Reports why the objects cannot be reconciled. Null clears the error.
+         */
         void trouble(@Nullable String why);
     }
 
-    /** Runs until it is interrupted. */
+    /**
+     * Returns the reconcile loop, which runs until its thread is interrupted.
+     */
     public Runnable on(ApiAccess access) {
         return new ResourceLoop(access, this, objects.pools());
     }
@@ -87,8 +100,7 @@ public record Operator(ClusterObjects objects, Host host) implements ResourceLoo
     }
 
     /**
-     * Some edge of a large fabric is always off: a connector has to carry to most, and to all that
-     * answer.
+     * Classifies a node's health from the poll results. In a large fabric some edge is always offline, so a connector is healthy if it reaches most nodes, including all that respond.
      */
     static AgentRollingUpdate.Word word(
             String node, boolean connector, Map<String, NodePollResult.Told> all) {

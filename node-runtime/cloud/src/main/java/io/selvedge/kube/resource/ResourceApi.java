@@ -24,8 +24,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * An API server, for the operator's objects of any kind. Blocks; throws {@link
- * KubernetesClientException}.
+ * A Kubernetes client that lists, writes and watches the operator's objects. All calls block and throw {@link KubernetesClientException} on failure.
  */
 public final class ResourceApi implements AutoCloseable {
 
@@ -38,7 +37,9 @@ public final class ResourceApi implements AutoCloseable {
         client = new ClusterClient(access);
     }
 
-    /** As they are now, with all that was written before: no cache stands between. */
+    /**
+     * Lists the objects of the given kinds directly from the API server. No cache is involved, so the result reflects all earlier writes.
+     */
     public LiveObjects list(Set<ManagedKind> kinds) {
         var objects = new EnumMap<ManagedKind, Map<String, JsonNode>>(ManagedKind.class);
         var pods = new ArrayList<AgentPod>();
@@ -69,14 +70,15 @@ public final class ResourceApi implements AutoCloseable {
                 var _ = client.resource(ManagedKind.POD, pod).create();
             }
             case ApiWrite.Delete(var kind, var name, var uid) -> {
-                // The client's own way to delete knows no uid.
+                // Use a raw request, because the client's delete method does not support a UID
+                // precondition.
                 var policy = kind == ManagedKind.DAEMON_SET ? "Orphan" : "Background";
                 var body = Map.of("preconditions", Map.of("uid", uid), "propagationPolicy", policy);
                 var _ = client.fabric8().raw(ClusterClient.path(kind) + "/" + name, "DELETE", body);
             }
             case ApiWrite.AnnotateNode(var name, var uid, var key, var value) -> {
-                // By its status, which takes annotations too: so the operator has no right to a
-                // Node's spec.
+                // The status subresource also accepts annotations, so the operator needs no
+                // permission to change a Node's spec.
                 var node =
                         new ObjectMetaBuilder()
                                 .withName(name)
@@ -88,8 +90,7 @@ public final class ResourceApi implements AutoCloseable {
     }
 
     /**
-     * Tells, on any thread, when what was listed may be another by now. IPPools are watched with
-     * the intent.
+     * Starts watches that run the callback, on any thread, when a listed object may have changed. IPPools are excluded because they are watched together with the intent.
      */
     void onChange(Runnable changed) {
         versions.forEach((kind, version) -> {

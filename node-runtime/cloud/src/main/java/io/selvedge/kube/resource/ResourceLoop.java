@@ -20,34 +20,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lists, writes what a model makes of it, and waits for a change; until it is interrupted. It keeps
- * nothing from round to round, so one that is killed anywhere is one that begins a round.
+ * Runs the operator's reconcile loop until interrupted: lists the objects, applies the writes that the model computes, and waits for a change.
+ * <p>No object state is retained between rounds, so the process can be killed at any point and simply starts a new round.
  */
 public final class ResourceLoop implements Runnable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ResourceLoop.class);
 
-    /** Between two looks at the facts, which costs the API server nothing. */
+    /**
+     * The interval for checking whether the model's inputs have changed. The check does not contact the API server.
+     */
     private static final Duration GLANCE = Duration.ofSeconds(2);
 
-    /** Between two rounds at most: a watch may be dead without a word. */
+    /**
+     * The maximum time between two rounds, because a watch can fail without any notification.
+     */
     private static final Duration RESYNC = Duration.ofMinutes(5);
 
     private static final Duration REST = Duration.ofMillis(500);
 
-    /** Failures in a row that are worth no word. */
+    /**
+     * The number of consecutive failures that are tolerated before an error is reported.
+     */
     private static final int BLIPS = 2;
 
-    /** What is wanted. Called by the loop's thread. */
+    /**
+     * Computes the desired state for the reconcile loop. All methods are called on the loop's thread.
+     */
     public interface Model {
-        /** Null while nothing may be done. Cheap. */
+        /**
+         * Returns the current inputs, or null while the operator must not act. Must be cheap, because it is polled.
+         */
         @Nullable ClusterFacts facts();
 
         boolean isOnDuty();
 
         OperatorPlan round(ClusterFacts facts, LiveObjects live) throws IOException;
 
-        /** Hears why objects are not as wanted, or null. */
+        /**
+         * Reports why the objects cannot be reconciled. Null clears the error.
+         */
         void trouble(@Nullable String why);
     }
 
@@ -58,7 +70,8 @@ public final class ResourceLoop implements Runnable {
     private int failures;
 
     /**
-     * @param news released by whoever else knows of a change
+     * Creates the loop.
+     * @param changes a semaphore that other components release to trigger a new round
      */
     public ResourceLoop(ApiAccess access, Model model, Semaphore news) {
         this.access = access;
@@ -94,7 +107,7 @@ public final class ResourceLoop implements Runnable {
             write(api, round.writes());
             failures = 0;
             model.trouble(null);
-            // In a large cluster some pod changes all the time.
+            // Limit the load on the API server: in a large cluster, some pod is always changing.
             Thread.sleep(listing.multipliedBy(4));
             api.onChange(news::release);
             pause =
@@ -110,7 +123,9 @@ public final class ResourceLoop implements Runnable {
         }
     }
 
-    /** One that is refused holds no other up. */
+    /**
+     * Applies the writes. A rejected write does not block the others; the last rejection is thrown at the end.
+     */
     private void write(ResourceApi api, List<ApiWrite> writes) {
         KubernetesClientException refused = null;
         for (var write : writes) {
@@ -134,7 +149,9 @@ public final class ResourceLoop implements Runnable {
         }
     }
 
-    /** Whether anything happened. */
+    /**
+     * Waits for a change or until the timeout expires, and returns whether anything changed.
+     */
     private boolean await(@Nullable ClusterFacts known, Duration longest)
             throws InterruptedException {
         for (long left = longest.toMillis(); left > 0; left -= GLANCE.toMillis()) {
@@ -147,6 +164,6 @@ public final class ResourceLoop implements Runnable {
     }
 
     private static String why(Exception failed) {
-        return ApiAccess.why(failed, "apply the rights in deploy/chart/operator");
+        return ApiAccess.why(failed, "apply the RBAC manifests in deploy/chart/operator");
     }
 }

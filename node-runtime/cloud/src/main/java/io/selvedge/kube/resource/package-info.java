@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The one loop that lists objects of an API server, writes a difference, and waits for a change.
+ * The operator's reconcile loop, which lists objects from the Kubernetes API server, writes the differences and waits for the next change.
  */
 @NullMarked
 package io.selvedge.kube.resource;

@@ -27,16 +27,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster in which FabEdge runs (O7). One label says whose an edge is: with it FabEdge's operator
- * serves it, without it ours. Whatever interrupts a step, the same again goes on.
- *
- * @param namespace FabEdge's
+ * Migrates the edges of a Kubernetes cluster from FabEdge to Selvedge, and rolls them back.
+ * <p>A Node label determines the owner: FabEdge's operator manages an edge with the label, and Selvedge's operator manages an edge without it. An interrupted step can be resumed by running it again.
+ * @param namespace the namespace in which FabEdge is installed
  */
 public record FabEdgeCluster(ClusterClient cluster, String namespace) {
     private static final String NODES = "/api/v1/nodes/";
     private static final String PODS = "/api/v1/namespaces/selvedge/pods";
 
-    /** Changes nothing. Goes by the cluster's Fabric, and by FabEdge's flags while it has none. */
+    /**
+     * Reports what a migration would change, without modifying the cluster. Uses the cluster's Fabric, or the flags of FabEdge's operator if there is no Fabric yet.
+     */
     public MigrationReport inspect() throws IOException {
         var operator = operator();
         var tunnels = tunnels();
@@ -54,18 +55,20 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
                         .filter(peer -> !peer.startsWith(intent.fabric().cluster() + "."))
                         .forEach(peer ->
                                 notes.add(
-                                        "the connector loses %s: there are no tunnels to other clusters yet"
+                                        ("the connector would lose its tunnel to %s: tunnels" + " to other clusters are not supported yet")
                                                 .formatted(peer)));
             } else if (!MigrationReport.isEdge(intent, name)) {
                 notes.add(
-                        "FabEdge serves %s, which is no edge to Selvedge: label it %s="
+                        ("FabEdge manages %s, but Selvedge does not treat it as an" + " edge: add the label %s=")
                                 .formatted(name, NodeManifest.EDGE));
             }
         });
         return new MigrationReport(edges, notes, operator.values());
     }
 
-    /** Labels its edges, and then has its operator serve no others; gives these. */
+    /**
+     * Labels all FabEdge edges and then restricts FabEdge's operator to labeled nodes. Returns the names of the edges.
+     */
     public SortedSet<String> prepare() throws IOException {
         var operator = operator();
         var edges = new TreeSet<>(tunnels().keySet());
@@ -79,7 +82,9 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
         return edges;
     }
 
-    /** FabEdge's operator ends its agent then, and ours starts one, which adopts the host. */
+    /**
+     * Migrates an edge to Selvedge by removing its label. FabEdge's operator then stops its agent, and Selvedge's operator starts an agent that takes over the host.
+     */
     public void take(String node) throws IOException {
         requirePrepared();
         fabric();
@@ -89,11 +94,11 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
                         .findFirst()
                         .orElseThrow(() ->
                                 new IOException(
-                                        "no edge is called %s: 'selvedge migrate inspect' lists them"
+                                        ("edge %s not found: run 'selvedge migrate inspect'" + " to list the edges")
                                                 .formatted(node)));
         for (var difference : edge.differences()) {
-            if (difference.startsWith("its pods")) {
-                throw new IOException("%s stays FabEdge's: %s".formatted(node, difference));
+            if (difference.startsWith("its pod CIDRs")) {
+                throw new IOException("cannot migrate %s: %s".formatted(node, difference));
             }
         }
         cluster.send("DELETE", PODS + "/give-back-" + node, null);
@@ -101,8 +106,7 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
     }
 
     /**
-     * Our operator ends its agent then, and a pod gives the host back; FabEdge's agent comes after
-     * that.
+     * Starts rolling an edge back to FabEdge. Selvedge's operator stops its agent, a rollback pod cleans up the host, and FabEdge's agent starts afterwards.
      */
     public void giveBack(String node) throws IOException {
         requirePrepared();
@@ -110,7 +114,7 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
         if (!cluster.send("GET", NODES + node, null)
                 .at("/metadata/annotations")
                 .has(NodeManifest.MIGRATION)) {
-            throw new IOException("%s was never FabEdge's, and stays as it is".formatted(node));
+            throw new IOException("cannot roll back %s: FabEdge never managed this node".formatted(node));
         }
         label(node, "returning", false);
         if (cluster.send("GET", PODS + "/" + ClusterClient.name(pod), null).isMissingNode()) {
@@ -118,7 +122,9 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
         }
     }
 
-    /** What a node that is taken waits for; null once its agent runs. */
+    /**
+     * Returns a description of what a migrating node is still waiting for, or null once its agent is ready.
+     */
     public @Nullable String awaitedByTaken(String node) throws IOException {
         var pods =
                 cluster.list(
@@ -126,18 +132,20 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
                                 + "?labelSelector=selvedge.io/placement&fieldSelector=spec.nodeName%3D"
                                 + node);
         if (pods.isEmpty()) {
-            return "a pod of Selvedge";
+            return "the Selvedge agent pod to be created";
         }
         var pod = AgentPod.of(pods.getFirst());
         boolean ready = pods.getFirst().at("/status/containerStatuses/0/ready").asBoolean();
         return ready
                 ? null
                 : pod.phase() == AgentPod.Phase.RUNNING
-                        ? "%s to carry".formatted(pod.name())
+                        ? "%s to become ready".formatted(pod.name())
                         : waiting(pod);
     }
 
-    /** The same of one that is given back; once its pod is through, it is FabEdge's. */
+    /**
+     * Returns a description of what a rollback is still waiting for. Once the rollback pod has succeeded, hands the node to FabEdge, deletes the pod and returns null.
+     */
     public @Nullable String awaitedByGiven(String node) throws IOException {
         var path = PODS + "/give-back-" + node;
         var pod = cluster.send("GET", path, null);
@@ -167,9 +175,7 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
                             .findFirst()
                             .orElseThrow(() ->
                                     new IOException(
-                                            "no Node has the label "
-                                                    + IntentAssembly.CONNECTOR_LABEL
-                                                    + ": label a connector"));
+                                            "no Node has the label " + IntentAssembly.CONNECTOR_LABEL + ": add it to the connector node"));
             objects.add(operator.fabric(ClusterClient.name(connector)));
         }
         var declared = new ArrayList<Declared.Whole>();
@@ -190,15 +196,16 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
             return loaded.intent();
         }
         throw new IOException(
-                "Selvedge would refuse this cluster's objects: " + String.join("; ", errors));
+                "Selvedge would reject the objects of this cluster: " + String.join("; ", errors));
     }
 
     /**
-     * @param first whether it is to be remembered that FabEdge had it
+     * Sets the migration label of a Node, or removes it if the value is null.
+     * @param first whether to also add an annotation which records that FabEdge managed the node
      */
     private void label(String name, @Nullable String value, boolean first) throws IOException {
         if (!(cluster.send("GET", NODES + name, null) instanceof ObjectNode node)) {
-            throw new IOException("this cluster has no Node " + name);
+            throw new IOException("Node " + name + " does not exist in this cluster");
         }
         if (first) {
             node.withObject("/metadata/annotations").put(NodeManifest.MIGRATION, "from-fabedge");
@@ -215,7 +222,7 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
     private void requirePrepared() throws IOException {
         if (!operator().isPrepared()) {
             throw new IOException(
-                    "FabEdge's operator serves all edges: 'selvedge migrate prepare' comes first");
+                    "FabEdge's operator still manages all edges: run 'selvedge" + " migrate prepare' first");
         }
     }
 
@@ -225,7 +232,7 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
                 .findFirst()
                 .orElseThrow(() ->
                         new IOException(
-                                "Selvedge is not installed in this cluster: install its chart"));
+                                "Selvedge is not installed in this cluster: install" + " its Helm chart"));
     }
 
     private FabEdgeOperator operator() throws IOException {
@@ -233,7 +240,7 @@ public record FabEdgeCluster(ClusterClient cluster, String namespace) {
             return new FabEdgeOperator(deployment);
         }
         throw new IOException(
-                "the namespace %s has no Deployment fabedge-operator: name FabEdge's by --namespace"
+                ("Deployment fabedge-operator not found in namespace %s: specify" + " FabEdge's namespace with --namespace")
                         .formatted(namespace));
     }
 

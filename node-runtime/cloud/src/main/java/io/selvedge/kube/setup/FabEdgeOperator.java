@@ -13,13 +13,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The Deployment of FabEdge's operator, whose flags say how its network is laid out. */
+/**
+ * The Deployment of FabEdge's operator, whose command-line flags describe the network configuration.
+ */
 record FabEdgeOperator(ObjectNode deployment) {
     private static final String CONTAINER = "/spec/template/spec/containers/0";
     private static final String EDGE_LABELS = "edge-labels";
     static final String PENDING = "pending";
 
-    /** The last counts; empty where it is not given. */
+    /**
+     * Returns the value of a flag, or an empty string if it is not set. If the flag is repeated, the last value wins.
+     */
     String flag(String name) {
         var value = "";
         for (var each : deployment.at(CONTAINER + "/args")) {
@@ -31,7 +35,9 @@ record FabEdgeOperator(ObjectNode deployment) {
         return value;
     }
 
-    /** Whether it serves only edges that wait for their migration. */
+    /**
+     * Returns whether FabEdge's operator is restricted to the edges that are still waiting to be migrated.
+     */
     boolean isPrepared() {
         return flag(EDGE_LABELS).contains(NodeManifest.MIGRATION);
     }
@@ -47,7 +53,9 @@ record FabEdgeOperator(ObjectNode deployment) {
         return changed;
     }
 
-    /** The Fabric that says the same, with a connector where FabEdge has its own. */
+    /**
+     * Returns a Fabric that is equivalent to FabEdge's configuration, with the given node as its connector.
+     */
     ObjectNode fabric(String connector) {
         var fabric =
                 ClusterClient.JSON
@@ -71,7 +79,9 @@ record FabEdgeOperator(ObjectNode deployment) {
         return fabric;
     }
 
-    /** Those of the chart; what is Selvedge's connector, people say. */
+    /**
+     * Returns the Helm chart values that are equivalent to FabEdge's flags. The connector node and its addresses are left for the user to set.
+     */
     Map<String, Object> values() {
         var cluster = new LinkedHashMap<String, Object>();
         cluster.put("name", flag("cluster"));
@@ -92,28 +102,30 @@ record FabEdgeOperator(ObjectNode deployment) {
                 .map(Integer::valueOf);
     }
 
-    /** What is otherwise with Selvedge, whatever the nodes are. */
+    /**
+     * Returns notes on the differences between FabEdge and Selvedge that do not depend on individual nodes.
+     */
     List<String> notes() {
         var notes = new ArrayList<String>();
         if (flag("cluster-role").equals("member")) {
             notes.add(
-                    "this is a member cluster, and Selvedge has no tunnels to other clusters yet");
+                    "this is a FabEdge member cluster, but Selvedge does not" + " support tunnels to other clusters yet");
         }
         if (flag("connector-as-mediator").equals("true")) {
             notes.add(
-                    "holes between two NATs need UDP 3478 of the connector; without it, that relays");
+                    "UDP hole punching between two NATs needs UDP port 3478 open on" + " the connector; otherwise the connector relays the traffic");
         }
 
         if (isOn("AUTO_NETWORKING")) {
             notes.add(
-                    "edges of one LAN talk without a Community, in clear text; with Selvedge they need one, and a label selvedge.io/site");
+                    "FabEdge lets edges on the same LAN communicate unencrypted and" + " without a Community; with Selvedge they need a Community and" + " the label selvedge.io/site");
         }
         if (isOn("ENABLE_PROXY")) {
             notes.add(
-                    "the rules of FabEdge's own kube-proxy stay until an edge boots; Selvedge answers before them");
+                    "the rules of FabEdge's built-in kube-proxy remain until an" + " edge reboots; Selvedge's rules take precedence over them");
         }
         notes.add(
-                "pods reach hosts of the other side by their InternalIPs only where cluster.nodeCIDRs says so");
+                "edge pods can reach cloud hosts (and cloud pods edge hosts) by" + " InternalIP only if cluster.nodeCIDRs includes those addresses");
         return notes;
     }
 
@@ -126,7 +138,9 @@ record FabEdgeOperator(ObjectNode deployment) {
                                 && each.path("value").asText().equals("true"));
     }
 
-    /** By the ends of their flags. */
+    /**
+     * Returns the flag suffix of each address family that has an edge pod pool: empty for IPv4 and "6" for IPv6.
+     */
     private List<String> pools() {
         return Stream.of("", "6")
                 .filter(family ->

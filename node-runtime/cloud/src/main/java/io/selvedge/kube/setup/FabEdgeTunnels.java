@@ -13,15 +13,16 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * What FabEdge tells one of its agents, or its connector: a {@code tunnels.yaml}.
- *
- * @param name of the Node; {@code connector} for that
+ * The {@code tunnels.yaml} configuration that FabEdge generates for one of its agents or for its connector.
+ * @param name the name of the Node, or {@code connector} for the connector
  */
 record FabEdgeTunnels(String name, JsonNode said) {
     static final String CONNECTOR = "connector";
     private static final String OF_AGENT = "fabedge-agent-config-";
 
-    /** Null for a ConfigMap that is none. */
+    /**
+     * Parses the tunnel configuration in a ConfigMap. Returns null if the ConfigMap is not a FabEdge tunnel configuration.
+     */
     static @Nullable FabEdgeTunnels in(JsonNode configMap) throws IOException {
         var map = ClusterClient.name(configMap);
         var text = configMap.path("data").path("tunnels.yaml");
@@ -36,12 +37,14 @@ record FabEdgeTunnels(String name, JsonNode said) {
                                     .loadFromString(text.asText())));
         } catch (YamlEngineException | IllegalArgumentException damaged) {
             throw new IOException(
-                    "tunnels.yaml of the ConfigMap %s is not as FabEdge writes it".formatted(map),
+                    ("failed to parse tunnels.yaml in ConfigMap %s: it is not in" + " FabEdge's format").formatted(map),
                     damaged);
         }
     }
 
-    /** As {@code cluster.node}. */
+    /**
+     * Returns the names of the peers, in the form {@code cluster.node}.
+     */
     SortedSet<String> peers() {
         var peers = new TreeSet<String>();
         said.path("peers").forEach(peer -> peers.add(peer.path("name").asText()));

@@ -26,12 +26,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes of this machine the cloud node that reads a cluster's intent. The authority comes in a
- * Secret, which is deleted once it is on this disk: Kubernetes keeps no key of the fabric. Whatever
- * interrupts it, the same again goes on.
- *
- * @param config the node's settings, written last; its enrolment lies beside them
- * @param state where the authority's folder and the node's data go
+ * Sets up this host as the first connector, the cloud node that reads the intent from Kubernetes.
+ * <p>The authority's keys are delivered in a Secret, which is deleted once they are on the local disk, so that Kubernetes retains no key of the fabric. An interrupted setup can be resumed by running it again.
+ * @param config the node's configuration file, which is written last; the enrollment directory is created next to it
+ * @param state the parent directory for the authority's directory and the node's data
  */
 public record FirstConnector(ClusterClient cluster, String node, Path config, Path state) {
     private static final String SECRETS = "/api/v1/namespaces/selvedge/secrets";
@@ -43,26 +41,28 @@ public record FirstConnector(ClusterClient cluster, String node, Path config, Pa
                     AuthorityFolders.TRUST_FILE,
                     "root.pub");
 
-    /** What is waited for, or null when it is done. */
+    /**
+     * Performs as much of the setup as currently possible. Returns a description of what the setup is waiting for, or null when it is complete.
+     */
     public @Nullable String advance() throws IOException {
         if (Files.exists(config)) {
             return null;
         }
         var fabrics = cluster.list(IntentKind.FABRIC, "");
         if (fabrics.isEmpty()) {
-            return "a Fabric, as the chart makes it";
+            return "the Fabric resource, which the Helm chart creates";
         }
         if (!fabrics.getFirst().at("/spec/connectors/0/node").asText().equals(node)) {
-            return "'selvedge join' in this pod: the Fabric's first connector alone begins by itself";
+            return "'selvedge join' to be run in this pod: only the Fabric's first" + " connector enrolls automatically";
         }
         if (fabrics.getFirst().has("status")) {
-            // Begun anew, it would know no edge, and none would know its keys.
-            return "%s and %s from a backup: this fabric has run before, and this host has nothing of it"
+            // A reinitialized authority would know no edges, and no edge would trust its keys.
+            return ("%s and %s to be restored from a backup: this fabric has run before," + " but this host has none of its state")
                     .formatted(config.getParent(), state);
         }
         var folder = state.resolve("authority");
         if (Files.notExists(folder) && !fetch(folder, ClusterClient.name(fabrics.getFirst()))) {
-            return "the authority: kubectl -n selvedge create secret generic authority --from-file=FOLDER";
+            return "the authority Secret: run 'kubectl -n selvedge create secret generic" + " authority --from-file=DIRECTORY'";
         }
         var enrolment = config.resolveSibling("enrolment");
         if (Files.notExists(enrolment)) {
@@ -82,7 +82,9 @@ public record FirstConnector(ClusterClient cluster, String node, Path config, Pa
         return null;
     }
 
-    /** Nothing is kept of a wrong one, so that another can take its place. */
+    /**
+     * Copies the authority's files from the Secret into the directory, and returns false if the Secret does not exist. An invalid Secret is not installed, so that it can be replaced.
+     */
     private boolean fetch(Path folder, String fabric) throws IOException {
         var secrets = cluster.list(SECRETS + "?fieldSelector=metadata.name%3Dauthority");
         if (secrets.isEmpty()) {
@@ -91,8 +93,7 @@ public record FirstConnector(ClusterClient cluster, String node, Path config, Pa
         var data = secrets.getFirst().path("data");
         if (data.has("root.key") || !FILES.stream().allMatch(data::has)) {
             throw wrong(
-                    "is not the folder that 'selvedge enrol authority' made, with "
-                            + String.join(", ", FILES));
+                    "must contain the directory created by 'selvedge enroll" + " authority', with the files " + String.join(", ", FILES));
         }
         var made = SecretFolder.begin(folder);
         for (var file : FILES) {
@@ -100,17 +101,19 @@ public record FirstConnector(ClusterClient cluster, String node, Path config, Pa
         }
         var whose = new AuthorityFolder(made.half()).fabric();
         if (!whose.equals(fabric)) {
-            throw wrong("is of the fabric %s, and cluster.name is %s".formatted(whose, fabric));
+            throw wrong("belongs to the fabric %s, but cluster.name is %s".formatted(whose, fabric));
         }
         made.finish();
         return true;
     }
 
     private static IOException wrong(String how) {
-        return new IOException("the Secret 'authority' " + how + ": delete it, and make it anew");
+        return new IOException("the Secret 'authority' " + how + ": delete the Secret and create it again");
     }
 
-    /** By all that bears on its own addresses; the authority reads the rest once it runs. */
+    /**
+     * Enrolls this node, using only the objects that affect its own addresses. The authority reads the remaining objects once it is running.
+     */
     private void enrol(AuthorityFolder authority, List<ObjectNode> fabrics, Path enrolment)
             throws IOException {
         var objects = new ArrayList<>(fabrics);

@@ -13,16 +13,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Selvedge would do in a cluster, beside what FabEdge does there.
- *
- * @param notes where the two differ for all nodes
- * @param values for the chart, to the same effect as FabEdge's flags
+ * Compares the network that Selvedge would set up in a cluster with the network that FabEdge runs there.
+ * @param notes the differences that affect all nodes
+ * @param values the Helm chart values that are equivalent to FabEdge's flags
  */
 public record MigrationReport(List<Edge> edges, List<String> notes, Map<String, Object> values) {
     /**
-     * One edge, as Selvedge would have it.
-     *
-     * @param servedBy {@code fabedge} or {@code selvedge}
+     * The configuration that Selvedge would give one edge, and its differences from FabEdge's configuration.
+     * @param servedBy the current manager of the edge, {@code fabedge} or {@code selvedge}
      */
     public record Edge(
             String name,
@@ -31,7 +29,9 @@ public record MigrationReport(List<Edge> edges, List<String> notes, Map<String, 
             List<String> peers,
             List<String> differences) {}
 
-    /** Compares pod CIDRs, public addresses and peers. */
+    /**
+     * Compares an edge's pod CIDRs, public addresses and peers in the intent with its FabEdge configuration, which is null if FabEdge does not manage the edge.
+     */
     static Edge compare(Intent intent, Intent.NodeIntent node, @Nullable FabEdgeTunnels former) {
         var cluster = intent.fabric().cluster() + ".";
         var peers = new TreeSet<>(Set.of(cluster + FabEdgeTunnels.CONNECTOR));
@@ -48,33 +48,33 @@ public record MigrationReport(List<Edge> edges, List<String> notes, Map<String, 
         if (former != null) {
             if (!former.texts("subnets").equals(new TreeSet<>(cidrs))) {
                 differences.add(
-                        "its pods are in %s, and would be in %s: annotate it fabedge.io/subnets=%s"
+                        ("its pod CIDRs would change from %s to %s: annotate the" + " Node with fabedge.io/subnets=%s")
                                 .formatted(
                                         former.texts("subnets"),
-                                        cidrs.isEmpty() ? "a prefix of the pool" : cidrs,
+                                        cidrs.isEmpty() ? "a prefix from the pod pool" : cidrs,
                                         String.join(",", former.texts("subnets"))));
             }
             for (var peer : former.peers()) {
                 if (!peers.contains(peer)) {
                     differences.add(
-                            "it loses %s: %s"
+                            "it would lose its tunnel to %s: %s"
                                     .formatted(
                                             peer,
                                             peer.startsWith(cluster)
-                                                    ? "no Community has both"
-                                                    : "there are no tunnels to other clusters yet"));
+                                                    ? "no Community contains both nodes"
+                                                    : "tunnels to other clusters are not supported yet"));
                 }
             }
             peers.stream()
                     .filter(peer -> !former.peers().contains(peer))
                     .forEach(peer ->
                             differences.add(
-                                    "it gains %s, of which FabEdge has not told it"
+                                    ("it would gain a tunnel to %s, which is not in its" + " FabEdge configuration")
                                             .formatted(peer)));
             if (node.publicAddresses().isEmpty()
                     && !former.texts("publicAddresses").equals(former.texts("nodeSubnets"))) {
                 differences.add(
-                        "it is not called at %s: annotate it fabedge.io/node-public-addresses"
+                        ("peers would no longer connect to it at %s: annotate the" + " Node with fabedge.io/node-public-addresses")
                                 .formatted(former.texts("publicAddresses")));
             }
         }

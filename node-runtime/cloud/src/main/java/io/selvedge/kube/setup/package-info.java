@@ -2,9 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * What is done to a cluster once, by a command: {@link io.selvedge.kube.setup.FirstConnector}
- * begins its fabric, and {@link io.selvedge.kube.setup.FabEdgeCluster} takes over from FabEdge. No
- * running node needs any of it.
+ * One-time cluster operations that CLI commands perform: {@link io.selvedge.kube.setup.FirstConnector} initializes the fabric, and {@link io.selvedge.kube.setup.FabEdgeCluster} migrates from FabEdge. A running node does not use this package.
  */
 @NullMarked
 package io.selvedge.kube.setup;

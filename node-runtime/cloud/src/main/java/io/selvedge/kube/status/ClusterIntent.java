@@ -20,12 +20,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cluster wants, and what of it does not count. Not its services: their pods come and go all
- * day, and nobody is told of them here.
- *
- * @param declarations what was read of its objects
- * @param rejections what could not be read of them
- * @param intent null while none can stand
+ * The desired state read from a Kubernetes cluster, together with the errors found in it. Services and EndpointSlices are excluded, because they change constantly and no status is written for them.
+ * @param declarations the objects that were parsed successfully
+ * @param rejections the objects, or parts of objects, that failed to parse
+ * @param intent the assembled intent; null while there is no valid intent
  */
 record ClusterIntent(
         Set<Declaration> declarations,
@@ -34,7 +32,9 @@ record ClusterIntent(
         @Nullable Intent intent) {
     private static final Pattern NAMED = Pattern.compile("\\b(node|Community) (\\S+)");
 
-    /** No fault of its object: that it does not carry says so. */
+    /**
+     * Identifies the message for a node that has not joined yet. This is not an error in the object, and the Ready condition already reports it.
+     */
     private static final String NOT_JOINED = "has no registered keys yet";
 
     ClusterIntent {
@@ -64,8 +64,7 @@ record ClusterIntent(
     }
 
     /**
-     * With what the authority's entities refuse of it, each at the object that its sentence names
-     * first.
+     * Returns a copy that includes the rejection messages of the authority's entities. Each message is attributed to the first node or Community that it mentions.
      */
     ClusterIntent refused(Collection<String> sentences) {
         var all = new ArrayList<>(errors);
@@ -87,10 +86,12 @@ record ClusterIntent(
                                 + named.group(2);
         var parts = sentence.split("; ", 2);
         return new ManifestError(
-                place, 0, 0, "", parts[0], parts.length > 1 ? parts[1] : "see 'selvedge status'");
+                place, 0, 0, "", parts[0], parts.length > 1 ? parts[1] : "run 'selvedge status' for details");
     }
 
-    /** Whether it was made with what the object says now, and not with what it said before. */
+    /**
+     * Returns whether this intent was built from the current content of the object and not from an earlier version.
+     */
     boolean heeds(ObservedObject object) {
         return declarations.containsAll(object.declared().declarations())
                 && rejections.containsAll(object.declared().rejections());

@@ -2,11 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.kube.status;
 
-/** In which respect something is true of an object: the types of its conditions. */
+/**
+ * The types of status condition that Selvedge sets on Kubernetes objects.
+ */
 enum ConditionType {
-    /** Whether all that it says counts. */
+    /**
+     * Indicates whether the whole spec of the object is valid and in effect.
+     */
     ACCEPTED("Accepted"),
-    /** Whether packets pass as it wants them to. */
+    /**
+     * Indicates whether the tunnels that the object requires are healthy.
+     */
     CARRIES("Carries");
 
     private final String title;

@@ -34,30 +34,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the objects of a cluster say how the fabric does what they want. It knows them from whoever
- * reads the intent, and asks nodes only after a change, or now and then; while all stays as it is,
- * nothing is written. Nobody waits for it. A thread of its own does it all.
+ * Writes status conditions and Events that show how well the fabric implements each Kubernetes object.
+ * <p>The objects come from the watch that reads the intent. Nodes are polled after a change, and otherwise at growing intervals. Nothing is written while the status is unchanged. All work runs on a dedicated thread, so callers never block.
  */
 public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KubernetesStatus.class);
 
-    /** Others have no status that is ours to write. */
+    /**
+     * The kinds on which Selvedge writes a status.
+     */
     private static final Set<IntentKind> KINDS =
             Set.of(IntentKind.FABRIC, IntentKind.COMMUNITY, IntentKind.CLUSTER, IntentKind.NODE);
 
-    /** Changes come together. */
+    /**
+     * The delay that batches changes which arrive close together.
+     */
     private static final Duration GATHER = Duration.ofMillis(500);
 
-    /** How often it is seen who answers, which costs nobody anything. */
+    /**
+     * The interval for checking which nodes are responding. The check uses local data and causes no traffic.
+     */
     private static final Duration GLANCE = Duration.ofSeconds(15);
 
-    /** Three probes long. */
+    /**
+     * The time without a response after which a node is considered unresponsive: three probe intervals.
+     */
     private static final Duration SILENCE = Duration.ofSeconds(45);
 
-    /** Others ask the API server too. */
+    /**
+     * The pause between two writes, which leaves capacity for other clients of the API server.
+     */
     private static final Duration BETWEEN_WRITES = Duration.ofMillis(20);
 
-    /** Shorter trouble is not worth a word. */
+    /**
+     * Write failures are reported only once the retry backoff has reached this duration.
+     */
     private static final Duration BLIP = Duration.ofSeconds(4);
 
     private final ApiAccess access;
@@ -74,10 +85,9 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
     private Backoff retry = Backoff.between(Duration.ofSeconds(1), Duration.ofMinutes(2));
 
     /**
-     * The way to the fabric's nodes.
-     *
-     * @param inquiry answers the question {@code checks} as the API does; may wait
-     * @param seen when nodes last answered a probe, by name
+     * Provides access to the health of the fabric's nodes.
+     * @param inquiry runs the {@code checks} query and returns the same response as the authority API; may block
+     * @param seen supplies the time at which each node last responded to a probe, by node name
      */
     public record Nodes(
             Function<DiagnosticsRequest, String> inquiry, Supplier<Map<String, Instant>> seen) {}
@@ -88,6 +98,9 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
         this.thread = Thread.ofVirtual().name("kubernetes-status").unstarted(this::run);
     }
 
+/**
+     * Starts the status writer on its own thread. It writes nothing until this node becomes the leader and an intent is known.
+     */
     public static KubernetesStatus start(ApiAccess access, Nodes nodes) {
         var status = new KubernetesStatus(access, nodes);
         status.thread.start();
@@ -115,7 +128,9 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
         objects.remove(kind.plural() + "/" + name);
     }
 
-    /** Hears what was read of the cluster's objects, and what came of it. */
+    /**
+     * Updates the parsed objects of the cluster and the intent that was assembled from them.
+     */
     public void wants(Declared.Whole declared, IntentResult reading) {
         var now = ClusterIntent.of(declared, reading);
         if (!now.equals(wanted)) {
@@ -124,7 +139,9 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
         }
     }
 
-    /** Hears sentences on what the authority's entities do not do of it. */
+    /**
+     * Updates the messages that describe which parts of the intent the authority's entities have rejected.
+     */
     public void refuses(Collection<String> sentences) {
         var now = List.copyOf(sentences);
         if (!now.equals(refused)) {
@@ -133,7 +150,9 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
         }
     }
 
-    /** Says whether it is this cloud node's turn; before, it only listens. */
+    /**
+     * Sets whether this cloud node is responsible for writing the status. A node that is not responsible only tracks the objects.
+     */
     public void writes(boolean now) {
         writes = now;
         news.release();
@@ -143,7 +162,9 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
         return writes;
     }
 
-    /** Why objects may say what is no longer true; empty while nothing is wrong. */
+    /**
+     * Returns the error that prevents status updates, or empty if there is none.
+     */
     public Optional<String> trouble() {
         return Optional.ofNullable(trouble);
     }
@@ -156,12 +177,13 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
                 try {
                     next = look();
                 } catch (RuntimeException | StackOverflowError | OutOfMemoryError failed) {
-                    LOG.warn("objects in Kubernetes may say what is old", failed);
+                    LOG.warn("failed to update the status of Kubernetes objects", failed);
                     next = now().plus(calm.max());
                 }
             }
         } catch (InterruptedException closed) {
-            // Whoever reads the intent next goes on with what the objects say.
+            // The next cloud node that reads the intent continues from the status stored in the
+            // objects.
         }
     }
 
@@ -188,7 +210,9 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    /** Writes what is due, and gives when to look again. */
+    /**
+     * Polls the nodes, writes the status changes that are due, and returns the time of the next run.
+     */
     private Instant look() throws InterruptedException {
         var intent = wanted;
         if (intent == null || !writes) {
@@ -210,7 +234,8 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
 
     private void write(List<StatusChange> changes) throws InterruptedException {
         Exception refused = null;
-        // Made anew each time, as what it holds would be idle for hours, and tokens are replaced.
+        // Use a new client each time: a retained client would be idle for hours, and tokens are
+        // rotated.
         try (var api = new StatusApi(access)) {
             for (var change : changes) {
                 if (!writes) {
@@ -237,10 +262,10 @@ public final class KubernetesStatus implements ObjectListener, AutoCloseable {
         long longest = retry.pause().toMillis();
         if (retry.pause().compareTo(BLIP) >= 0) {
             trouble =
-                    "what objects say in the API server of %s may be old: %s"
+                    ("failed to write object status to the API server of %s, so it" + " may be out of date: %s")
                             .formatted(
                                     access,
-                                    ApiAccess.why(refused, "kubectl apply -f deploy/chart/rbac"));
+                                    ApiAccess.why(refused, "run 'kubectl apply -f deploy/chart/rbac'"));
         }
         retry = retry.doubled();
         calm = calm.reset();

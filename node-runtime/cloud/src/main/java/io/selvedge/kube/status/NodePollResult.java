@@ -15,10 +15,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What nodes told at one moment, when all were asked.
- *
- * @param nodes all that have joined, by name
- * @param communities who belongs to each Community, as the node believes that asked
+ * The health reports collected in one poll of all nodes.
+ * @param nodes the report of every node that has joined, by node name
+ * @param communities the members of each Community, according to the node that ran the poll
  */
 public record NodePollResult(SortedMap<String, Told> nodes, Map<String, Set<String>> communities) {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -30,17 +29,18 @@ public record NodePollResult(SortedMap<String, Told> nodes, Map<String, Set<Stri
     }
 
     /**
-     * A node's own word.
-     *
-     * @param answers whether it told anything
-     * @param current whether it does what it is wanted to do by now
-     * @param carrying tunnels that packets pass
-     * @param silent the peers that they do not pass to
-     * @param whole whether these are all
+     * The health that one node reports about itself.
+     * @param answers whether the node responded
+     * @param current whether the node has applied the current desired state
+     * @param healthy the number of healthy tunnels
+     * @param unreachable the peers that the node cannot reach
+     * @param whole whether the list of unreachable peers is complete
      */
     public record Told(
             boolean answers, boolean current, int carrying, Set<String> silent, boolean whole) {
-        /** Whether a tunnel carries unless it is named. */
+        /**
+         * Returns whether the report is conclusive, so that every tunnel not listed as unreachable is healthy.
+         */
         boolean tells() {
             return answers && current && whole;
         }
@@ -57,7 +57,9 @@ public record NodePollResult(SortedMap<String, Told> nodes, Map<String, Set<Stri
         }
     }
 
-    /** Reads an answer of {@code checks.schema.json}; empty when nobody could be asked. */
+    /**
+     * Parses an API response in the format of {@code checks.schema.json}. Returns empty if the nodes could not be polled.
+     */
     public static Optional<NodePollResult> parse(String line) {
         try {
             var answer = JSON.readTree(line);
@@ -73,7 +75,7 @@ public record NodePollResult(SortedMap<String, Told> nodes, Map<String, Set<Stri
                     .forEach(each -> communities.put(each.getKey(), texts(each.getValue())));
             return Optional.of(new NodePollResult(nodes, communities));
         } catch (JsonProcessingException senseless) {
-            throw new IllegalArgumentException("this is no answer about nodes", senseless);
+            throw new IllegalArgumentException("the response to the node health poll is not valid JSON", senseless);
         }
     }
 

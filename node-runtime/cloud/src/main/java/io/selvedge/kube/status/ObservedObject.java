@@ -20,10 +20,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object as the API server has it, with what was last said of it there.
- *
- * @param generation counts the changes of what it wants; 0 where nobody counts them
- * @param declared what it says, read as a manifest is
+ * A Kubernetes object as observed on the API server, with the conditions that Selvedge last wrote to it.
+ * @param generation the object's {@code metadata.generation}; 0 for kinds that have none
+ * @param declared the object's content, parsed like a manifest
  */
 record ObservedObject(
         IntentKind kind,
@@ -32,14 +31,15 @@ record ObservedObject(
         long generation,
         Declared.Whole declared,
         SortedMap<ConditionType, Stated> said) {
-    /** Tells our conditions of a Node, which has those of many, from others'. */
+    /**
+     * The prefix that distinguishes Selvedge's condition types on a Node from those of other components.
+     */
     private static final String OURS = "Selvedge";
 
     /**
-     * A finding as an object has it.
-     *
-     * @param generation of the object that it is about
-     * @param since when it became true, false or unknown
+     * A condition as it is stored in an object's status.
+     * @param generation the generation of the object to which the condition refers
+     * @param since the time at which the condition last changed to True, False or Unknown
      */
     record Stated(StatusCondition finding, long generation, Instant since) {}
 
@@ -59,7 +59,9 @@ record ObservedObject(
                 said(kind, fields(object.getAdditionalProperties().get("status"))));
     }
 
-    /** As errors name it, {@code communities/line-1}. */
+    /**
+     * Returns the name that error messages use for this object, such as {@code communities/line-1}.
+     */
     String place() {
         return kind.plural() + "/" + name;
     }
@@ -72,7 +74,9 @@ record ObservedObject(
         return new ObservedObject(kind, name, uid, generation, declared, now);
     }
 
-    /** All that is ours of its status, as the API server reads it. */
+    /**
+     * Returns the status fields that Selvedge owns, in the format of the Kubernetes API.
+     */
     Map<String, Object> status() {
         var status = new LinkedHashMap<String, Object>();
         var conditions = new ArrayList<Map<String, Object>>();
@@ -110,7 +114,9 @@ record ObservedObject(
         return condition;
     }
 
-    /** What the status of an object says of it in our words. */
+    /**
+     * Extracts Selvedge's conditions from the status of an object.
+     */
     private static SortedMap<ConditionType, Stated> said(IntentKind kind, Map<?, ?> status) {
         var said = new TreeMap<ConditionType, Stated>();
         if (status.get("conditions") instanceof List<?> conditions) {

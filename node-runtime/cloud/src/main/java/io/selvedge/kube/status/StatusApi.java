@@ -13,11 +13,15 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.UUID;
 
-/** Writes into an API server, by server-side apply: what others say of an object stays. */
+/**
+ * Writes object status and Events to the Kubernetes API server. Uses server-side apply, so status fields owned by other managers are preserved.
+ */
 final class StatusApi implements AutoCloseable {
     private static final String MANAGER = "selvedge";
 
-    /** Where Kubernetes has the Events of what belongs to no namespace. */
+    /**
+     * The namespace in which Kubernetes stores the Events of cluster-scoped objects.
+     */
     private static final String NAMESPACE = "default";
 
     private final ClusterClient client;
@@ -26,13 +30,17 @@ final class StatusApi implements AutoCloseable {
         client = new ClusterClient(access);
     }
 
-    /** Gives the object its status. */
+    /**
+     * Applies the object's conditions to its status subresource.
+     */
     void write(ObservedObject object) {
         var metadata = new ObjectMetaBuilder().withName(object.name()).build();
         client.applyStatus(object.kind(), MANAGER, metadata, Map.of("status", object.status()));
     }
 
-    /** The same again is the same Event, and later. */
+    /**
+     * Records an Event for a condition. Repeating the same condition updates the timestamps of the existing Event.
+     */
     void tell(ObservedObject object, StatusCondition finding, Instant date) {
         var identity = object.uid() + finding.reason() + finding.message();
         var time = date.toString();

@@ -24,25 +24,30 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is true of the objects of a cluster, by what is wanted and what nodes told. A node that
- * tells nothing is unknown, and so is each tunnel of its that nobody misses. Pure.
- *
- * @param places of all objects that there are
- * @param asked null when nobody could be asked
+ * Computes the status conditions of Kubernetes objects from the intent and the nodes' health reports, without side effects.
+ * <p>A node without a conclusive report has an unknown status. So do its tunnels, unless a peer reports them as down.
+ * @param places the locations of all existing objects, such as {@code nodes/edge1}
+ * @param asked the nodes' health reports; null if the nodes could not be polled
  */
 record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable NodePollResult asked) {
     private static final int NAMED = 5;
 
-    /** Less than a status may have, so that Events have it too. */
+    /**
+     * The maximum length of a message. It is below the limit for conditions, so that the message also fits in an Event.
+     */
     private static final int LENGTH_MAX = 1_000;
 
-    /** Of a Community's connectors: each node has one tunnel to all of them. */
+    /**
+     * The single endpoint that represents all connectors in a Community, because each node has one tunnel to the connectors as a group.
+     */
     private static final String CONNECTORS = "the connectors";
 
     private static final StatusCondition NOBODY_ASKED =
-            new StatusCondition(Truth.UNKNOWN, "NotAsked", "no node can be asked now");
+            new StatusCondition(Truth.UNKNOWN, "NotAsked", "the nodes cannot be polled at the moment");
 
-    /** Two that packets should pass between, in order of names. */
+    /**
+     * Two endpoints that should be able to reach each other, ordered by name.
+     */
     private record Pair(String low, String high) implements Comparable<Pair> {
         static Pair of(String one, String other) {
             return one.compareTo(other) < 0 ? new Pair(one, other) : new Pair(other, one);
@@ -60,7 +65,9 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
         }
     }
 
-    /** Nothing for what is yet to be read, or none of ours. */
+    /**
+     * Returns the conditions of an object. Returns none if the intent does not reflect the object's current content yet, or if Selvedge writes no status for its kind.
+     */
     SortedMap<ConditionType, StatusCondition> of(ObservedObject object) {
         var findings = new TreeMap<ConditionType, StatusCondition>();
         if (!wanted.heeds(object)) {
@@ -76,7 +83,8 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
                 findings.put(ConditionType.CARRIES, community(object.name()));
             }
             case NODE -> {
-                // Others take any condition of a Node for trouble: it has this one while there is.
+                // Other tools treat extra Node conditions as problems, so set this one only while
+                // there is an error.
                 var accepted = accepted(object, false);
                 if (accepted.truth() != Truth.TRUE) {
                     findings.put(ConditionType.ACCEPTED, accepted);
@@ -92,9 +100,8 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
     }
 
     /**
-     * Whether all counts that an object says.
-     *
-     * @param all whether it also answers for what is wrong with objects that are not there
+     * Computes the Accepted condition of an object.
+     * @param all whether to also include errors that belong to no existing object
      */
     private StatusCondition accepted(ObservedObject object, boolean all) {
         var wrong =
@@ -104,7 +111,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
                                         || (all && !places.contains(error.file())))
                         .toList();
         return wrong.isEmpty()
-                ? new StatusCondition(Truth.TRUE, "Accepted", "all that it says counts")
+                ? new StatusCondition(Truth.TRUE, "Accepted", "the spec is valid and in effect")
                 : new StatusCondition(
                         Truth.FALSE,
                         "Refused",
@@ -137,7 +144,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
                 ? new StatusCondition(
                         Truth.FALSE,
                         "NotAllCarry",
-                        "packets do not pass to %s from everywhere; 'selvedge doctor' tells why"
+                        "some nodes cannot reach %s; run 'selvedge doctor' for details"
                                 .formatted(some(missed)))
                 : untold.isEmpty() ? allCarry(null) : untold(untold, null);
     }
@@ -147,21 +154,21 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
         if (told == null) {
             return notJoined(List.of(name), null);
         }
-        // What is off is no fault of those that miss it.
+        // An offline peer does not make the nodes that cannot reach it unhealthy.
         var missed =
                 told.silent().stream().filter(peer -> answers(asked.nodes().get(peer))).toList();
         if (!missed.isEmpty()) {
             return new StatusCondition(
                     Truth.FALSE,
                     "NotAllCarry",
-                    "packets do not pass to %s; 'selvedge why-not %s %s' tells why"
+                    "the node cannot reach %s; run 'selvedge why-not %s %s' for details"
                             .formatted(some(missed), name, missed.getFirst()));
         }
         if (!told.tells()) {
             return untold(List.of(name), null);
         }
         return told.carrying() == 0 && !told.silent().isEmpty()
-                ? new StatusCondition(Truth.FALSE, "NoneCarries", "packets pass to nobody")
+                ? new StatusCondition(Truth.FALSE, "NoneCarries", "the node cannot reach any peer")
                 : allCarry(null);
     }
 
@@ -176,7 +183,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
             return NOBODY_ASKED;
         }
         return intent == null || community == null
-                ? new StatusCondition(Truth.FALSE, "NotAccepted", "nothing is done for it")
+                ? new StatusCondition(Truth.FALSE, "NotAccepted", "the Community was not accepted and has no effect")
                 : community(community, intent, asked);
     }
 
@@ -191,7 +198,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
             return new StatusCondition(
                     Truth.FALSE,
                     "NoTunnels",
-                    "there is nobody to talk to: it has less than two members",
+                    "no tunnels are needed: the Community has fewer than two members",
                     new TunnelCount(0, 0));
         }
 
@@ -233,7 +240,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
             return new StatusCondition(
                     Truth.FALSE,
                     "NotAllCarry",
-                    "packets do not pass between %s; 'selvedge doctor' tells why"
+                    "no connectivity between %s; run 'selvedge doctor' for details"
                             .formatted(some(missed)),
                     tunnels);
         }
@@ -242,7 +249,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
             return new StatusCondition(
                     Truth.UNKNOWN,
                     "NotTold",
-                    "nodes have yet to hear of it",
+                    "the Community has not been propagated to the nodes yet",
                     new TunnelCount(tunnels.planned(), 0));
         }
         var untold = new TreeSet<>(ends);
@@ -255,7 +262,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
     }
 
     private static StatusCondition allCarry(@Nullable TunnelCount tunnels) {
-        return new StatusCondition(Truth.TRUE, "AllCarry", "packets pass as they should", tunnels);
+        return new StatusCondition(Truth.TRUE, "AllCarry", "all tunnels are healthy", tunnels);
     }
 
     private static StatusCondition notJoined(
@@ -263,7 +270,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
         return new StatusCondition(
                 Truth.FALSE,
                 "NotJoined",
-                "no machine has joined as %s; 'selvedge invite' lets one".formatted(some(nodes)),
+                "no host has joined as %s; run 'selvedge invite' to invite one".formatted(some(nodes)),
                 tunnels);
     }
 
@@ -271,7 +278,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
         return new StatusCondition(
                 Truth.UNKNOWN,
                 "Silent",
-                "nothing is known of %s: off, busy, cut off, or yet to hear of the latest change"
+                ("no current health report from %s: the node is offline, overloaded" + " or disconnected, or has not received the latest change yet")
                         .formatted(some(nodes)),
                 tunnels);
     }
@@ -288,8 +295,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
     }
 
     /**
-     * A member whose pods are another CNI's reaches edges by the connector, and has no tunnel to
-     * them.
+     * Returns the pairs of cloud node and edge that cannot communicate because one of them cannot reach a connector. A member whose pods use another CNI has no tunnels to edges and reaches them through the connector.
      */
     private static List<Pair> missedBehindConnector(
             Set<String> ends, Intent intent, NodePollResult asked) {

@@ -6,9 +6,13 @@ import io.selvedge.kube.status.ObservedObject.Stated;
 import io.selvedge.kube.status.StatusCondition.Truth;
 import java.util.List;
 
-/** An object as it is, and as it is to be: with another status. */
+/**
+ * A pending status update: the object as it is now, and the same object with its new conditions.
+ */
 record StatusChange(ObservedObject before, ObservedObject next) {
-    /** What people should hear of: all that turned, and each refusal. */
+    /**
+     * Returns the conditions for which an Event is recorded: those whose status changed, and every new rejection.
+     */
     List<Stated> news() {
         return next.said().entrySet().stream()
                 .filter(each -> isNews(each.getKey(), each.getValue()))

@@ -5,19 +5,19 @@ package io.selvedge.kube.status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is true of an object in one respect.
- *
- * @param reason one word, for programs
- * @param message what people are told; made of what does not change by itself, as each change is
- *     written
- * @param tunnels where there are some to count; null elsewhere
+ * The value of one Kubernetes status condition.
+ * @param reason a machine-readable reason in one word
+ * @param message a human-readable explanation; must not contain values that change constantly, because every change causes a write
+ * @param tunnels the tunnel counts; null for objects that have none
  */
 record StatusCondition(Truth truth, String reason, String message, @Nullable TunnelCount tunnels) {
     StatusCondition(Truth truth, String reason, String message) {
         this(truth, reason, message, null);
     }
 
-    /** As Kubernetes writes it. */
+    /**
+     * The status of a condition, spelled as in the Kubernetes API.
+     */
     enum Truth {
         TRUE("True"),
         FALSE("False"),
@@ -39,6 +39,8 @@ record StatusCondition(Truth truth, String reason, String message, @Nullable Tun
         }
     }
 
-    /** Tunnels that there are when all is well, and those that packets pass now. */
+    /**
+     * The number of tunnels that should exist, and the number that are currently healthy.
+     */
     record TunnelCount(int planned, int carrying) {}
 }

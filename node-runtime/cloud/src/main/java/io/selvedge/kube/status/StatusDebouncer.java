@@ -22,33 +22,39 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * Decides when what is found is written. Good news are at once, and bad ones when they last:
- * tunnels fall and rise again, and nodes are silent while a cloud node restarts. An object whose
- * status never rests is written ever so often. Owned by one thread.
+ * Decides when a changed status condition is written to Kubernetes.
+ * <p>A change to True is written immediately. A change of readiness to False or Unknown is written only if it persists, because tunnels flap briefly and nodes are unresponsive while a cloud node restarts. Writes for an object whose status changes continually are rate-limited. Not thread-safe.
  */
 final class StatusDebouncer {
     private static final Duration FALSE_LASTS = Duration.ofSeconds(20);
     private static final Duration UNKNOWN_LASTS = Duration.ofMinutes(2);
 
-    /** So many changes of an object are written as they come, and then one in a while. */
+    /**
+     * The number of changes to an object that are written without delay before the rate limit applies.
+     */
     private static final Rate WRITE_RATE = new Rate(1, 300, 4);
 
-    /** Before a change of what is accepted: somebody made it, and waits to read what to do. */
+    /**
+     * The shorter write interval for a change of the Accepted condition, because a user has edited the object and is waiting for the result.
+     */
     private static final Duration MOMENT = Duration.ofSeconds(10);
 
     private final Map<String, Pace> paces = new HashMap<>();
 
     /**
-     * What is to be written.
-     *
-     * @param again when there may be more, though nothing changes
+     * The status changes that are due to be written.
+     * @param again the time at which more changes may become due without any new input
      */
     record Due(List<StatusChange> changes, Instant again) {}
 
-    /** What is found, and not said before it is due. */
+    /**
+     * A new condition status that is not written before its due time.
+     */
     private record Doubt(Truth truth, Instant due) {}
 
-    /** How fast an object is written, for as long as it wants the same. */
+    /**
+     * The rate limit and debounce state for one generation of one object.
+     */
     private static final class Pace {
         private final String uid;
         private final long generation;
@@ -67,7 +73,9 @@ final class StatusDebouncer {
             return uid.equals(object.uid()) && generation == object.generation();
         }
 
-        /** When the next change may be written. */
+        /**
+         * Returns the earliest time at which the next change may be written.
+         */
         Instant free(boolean ofAccepted, Instant now) {
             var free = now.plusMillis(writes.millisUntil(1, now));
             return ofAccepted && written.plus(MOMENT).isBefore(free) ? written.plus(MOMENT) : free;
@@ -93,11 +101,10 @@ final class StatusDebouncer {
     }
 
     /**
-     * Decides for all objects; Nodes come last, of which there are many.
-     *
-     * @param found what is true of an object by now; nothing when it is yet to be looked at
-     * @param now by a clock that never jumps
-     * @param date the same by the world's, in whole seconds
+     * Returns the status changes that are due for the given objects. Nodes are ordered last, because there are many of them.
+     * @param found returns the current conditions of an object, or none if they cannot be computed yet
+     * @param now the current time on a monotonic clock
+     * @param date the current wall-clock time, in whole seconds
      */
     Due of(
             Collection<ObservedObject> objects,
@@ -168,7 +175,9 @@ final class StatusDebouncer {
         return next;
     }
 
-    /** To be told of each change that was written. */
+    /**
+     * Records a write for rate limiting. Must be called for each change that was written.
+     */
     void wrote(StatusChange change, Instant now) {
         var pace = paces.get(change.next().place());
         if (pace != null) {

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What the objects of a Kubernetes cluster say of the fabric, as conditions and Events. {@link
- * io.selvedge.kube.status.KubernetesStatus} is the way in. What is true of an object is told by
- * {@link io.selvedge.kube.status.StatusCalculator}, and when that is to be written by {@link
- * io.selvedge.kube.status.StatusDebouncer}, both without a connection or a clock.
+ * Publishes the state of the fabric on Kubernetes objects, as status conditions and Events. The entry point is {@link io.selvedge.kube.status.KubernetesStatus}.
+ * <p>{@link io.selvedge.kube.status.StatusCalculator} computes the conditions of an object, and {@link io.selvedge.kube.status.StatusDebouncer} decides when to write them. Neither uses a connection or a clock.
  */
 @NullMarked
 package io.selvedge.kube.status;

@@ -29,13 +29,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has an API server review tokens, one at a time: anybody can make this ask. Thread-safe. */
+/**
+ * Validates the tokens of joining nodes with the Kubernetes TokenReview API. Requests are sent one at a time, because unauthenticated clients can trigger them. Thread-safe.
+ */
 public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TokenReviews.class);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String EXTRA = "authentication.kubernetes.io/";
 
-    /** For one's turn. */
+    /**
+     * The maximum time that a request waits for earlier requests to finish.
+     */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final TokenSettings settings;
@@ -58,20 +62,21 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
                         .endSpec()
                         .build();
         var said = inTurn(api -> api.tokenReviews().create(review)).getStatus();
-        // An authenticator that knows of no audiences says yes, and names none.
+        // An authenticator that does not support audiences accepts the token but returns no
+        // audience.
         if (!Objects.equals(said.getAuthenticated(), true)
                 || !said.getAudiences().contains(audience)) {
             throw new JoinRefused(
-                    "Kubernetes does not take this token (%s): it has to be a fresh one of this cluster, for the audience %s"
+                    ("Kubernetes rejected the token (%s): use an unexpired token of" + " this cluster with the audience %s")
                             .formatted(
                                     Objects.requireNonNullElse(
-                                            said.getError(), "it gives no reason"),
+                                            said.getError(), "no reason given"),
                                     audience));
         }
         var user = said.getUser().getUsername();
         if (!user.equals("system:serviceaccount:" + settings.serviceAccount())) {
             throw new JoinRefused(
-                    "this token is of %s: take one of the service account %s"
+                    "the token belongs to %s: use a token of the service account %s"
                             .formatted(user, settings.serviceAccount()));
         }
         return new BoundToken(
@@ -89,13 +94,15 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
                 && Stream.of(NodeManifest.EDGE, NodeManifest.CLOUD_AGENT)
                         .noneMatch(found.getMetadata().getLabels()::containsKey)) {
             throw new JoinRefused(
-                    "%s is no edge and no cloud agent, and others join by invitation alone: label it %s or %s, or do 'selvedge invite %1$s'"
+                    ("%s cannot join with a token because it is neither an edge nor" + " a cloud agent: label it %s or %s, or run 'selvedge invite" + " %1$s'")
                             .formatted(node, NodeManifest.EDGE, NodeManifest.CLOUD_AGENT));
         }
         return found == null ? null : found.getMetadata().getUid();
     }
 
-    /** Of one that was found good; a review does not repeat it. */
+    /**
+     * Reads the issue time from a token that has already been authenticated. The TokenReview response does not include it.
+     */
     private static Instant issued(String token) throws IOException {
         var claims = Base64.getUrlDecoder().decode(token.split("\\.", -1)[1]);
         return Instant.ofEpochSecond(JSON.readTree(claims).path("iat").asLong());
@@ -105,7 +112,7 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
         var values = said.getUser().getExtra().getOrDefault(EXTRA + name, List.of());
         if (values.size() != 1) {
             throw new JoinRefused(
-                    "this token has no %s: take one that is bound to a Node, or to a pod on it, by Kubernetes 1.30 or later"
+                    ("the token has no %s: use a token that is bound to the Node or" + " to a pod on it (requires Kubernetes 1.30 or later)")
                             .formatted(name));
         }
         return values.getFirst();
@@ -114,19 +121,19 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
     private <T> T inTurn(Function<KubernetesClient, T> question) throws IOException {
         try {
             if (!turn.tryAcquire(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new IOException("Kubernetes is slow to review tokens: do the same again");
+                throw new IOException("timed out waiting for Kubernetes to review the token: retry later");
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
-            throw new IOException("the cloud node ends: do the same again", closed);
+            throw new IOException("the cloud node is shutting down: retry later", closed);
         }
         try {
             return question.apply(client());
         } catch (KubernetesClientException failed) {
-            close(); // Its own token, or the CA, may be another by now.
-            LOG.warn("no review of a token: {}", ApiAccess.why(failed));
+            close(); // The client's own token or the CA may have been rotated.
+            LOG.warn("failed to review a token: {}", ApiAccess.why(failed));
             throw new IOException(
-                    "Kubernetes cannot be asked about this token, as the cloud node's log tells: do the same again, or have the node invited",
+                    "failed to verify the token with Kubernetes (see the cloud" + " node's log): retry, or join with an invitation from 'selvedge" + " invite'",
                     failed);
         } finally {
             turn.release();
@@ -142,7 +149,9 @@ public final class TokenReviews implements BoundToken.Review, BoundToken.Nodes, 
         return open.fabric8();
     }
 
-    /** The next review connects anew. */
+    /**
+     * Closes the client. The next review opens a new connection.
+     */
     @Override
     public void close() {
         var open = client;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Asks a Kubernetes cluster whose a token is: {@link io.selvedge.kube.token.TokenReviews}. Who may
- * join by one is decided elsewhere.
+ * Authenticates Kubernetes service account tokens with the TokenReview API; see {@link io.selvedge.kube.token.TokenReviews}. The decision whether a token allows a node to join is made elsewhere.
  */
 @NullMarked
 package io.selvedge.kube.token;

@@ -17,7 +17,9 @@ import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What only cloud nodes read of their settings: defaults, and what is said when they are wrong. */
+/**
+ * Tests the defaults and error messages of the settings that only cloud nodes read.
+ */
 class AuthoritySettingsTest {
     private static final String LEAST =
             "selvedge.node { name = cloud1, data-dir = /d, enrolment = /e }\n";

@@ -130,10 +130,10 @@ class FolderIntentSourceTest extends IntentSourceContract {
             source.start(declared -> {
                 heard.add(declared);
                 if (heard.size() == 1) {
-                    throw new StackOverflowError("as a parser might");
+                    throw new StackOverflowError("simulates a parser overflow");
                 }
                 if (heard.size() == 2) {
-                    throw new IllegalStateException("as a bug might");
+                    throw new IllegalStateException("simulates a bug");
                 }
             });
             await().until(() -> heard.size() == 3);

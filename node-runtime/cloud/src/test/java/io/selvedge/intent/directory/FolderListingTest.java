@@ -18,11 +18,13 @@ class FolderListingTest {
 
     @TempDir private Path folder;
 
-    /** Or it would be read anew every second until then. */
+    /**
+     * Otherwise the file would be reread every second until the clock reaches its modification time.
+     */
     @Test
     void aFileFromTheFutureIsAtRest() throws IOException {
         assertThat(isRestless(NOW)).isTrue();
-        assertThat(isRestless(NOW.plusSeconds(2))).as("by a file server's clock").isTrue();
+        assertThat(isRestless(NOW.plusSeconds(2))).as("a file server's clock may be slightly ahead").isTrue();
         assertThat(isRestless(NOW.minus(Duration.ofHours(1)))).isFalse();
         assertThat(isRestless(NOW.plus(Duration.ofDays(365)))).isFalse();
     }

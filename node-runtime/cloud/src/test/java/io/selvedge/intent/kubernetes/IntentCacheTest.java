@@ -21,14 +21,18 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What an API server may say, and what is wanted then. */
+/**
+ * Tests how the desired state follows lists and watch events from the API server, including mass deletions and restores from a backup.
+ */
 class IntentCacheTest {
     private static final Pattern CONFIRMATION = Pattern.compile("confirm-removal=([0-9a-f]{8})");
 
     private Instant now = Instant.parse("2026-12-20T12:00:00Z");
     private IntentCache known = knowing(0);
 
-    /** One whose earlier life ended at a version of the server, with these nodes. */
+    /**
+     * Creates a cache that restarts from the given resource version and the given objects.
+     */
     private static IntentCache knowing(long version, CachedObject... before) {
         return new IntentCache(
                 EnumSet.allOf(IntentKind.class),
@@ -168,7 +172,7 @@ class IntentCacheTest {
                 .asString()
                 .startsWith("nodes: the API server knows less than before");
 
-        // As its kubelet touches it.
+        // The kubelet updates its Node, which raises the resource version.
         known.take(IntentKind.NODE, new WatchUpdate.Changed(node(2, 124)), now);
         known.take(IntentKind.NODE, new WatchUpdate.Complete(125, backup), now);
         assertThat(stays()).containsExactly("node2", "node4");
@@ -179,7 +183,9 @@ class IntentCacheTest {
         assertThat(wanted()).containsExactly("node1", "node2", "node3", "node4");
     }
 
-    /** Its versions are above ours again by the time we ask, or were raised by who restored it. */
+    /**
+     * The restored server's resource versions have already passed the cached version, or the administrator raised them during the restore.
+     */
     @Test
     void aServerThatForgotIsKnownByWhatItHas() {
         for (long version : List.of(155L, 1_000_000_100L)) {
@@ -253,7 +259,9 @@ class IntentCacheTest {
         assertThat(known.isCertain()).isFalse();
     }
 
-    /** Namespaces come and go with all that they hold; a list without any is still no news. */
+    /**
+     * Deleting a namespace deletes many Services at once, so that needs no confirmation. An empty list is still ignored.
+     */
     @Test
     void servicesGoTogetherAndAtOnceButNotAll() {
         begin(10, 1);
@@ -327,7 +335,9 @@ class IntentCacheTest {
                 .toArray(CachedObject[]::new);
     }
 
-    /** A cluster with a Fabric and so many nodes. */
+    /**
+     * Lists a cluster with a Fabric and the given number of nodes.
+     */
     private void begin(long version, int nodes) {
         known.take(IntentKind.FABRIC, list(version, fabric(version, "")), now);
         known.take(IntentKind.NODE, list(version, nodes(1, nodes)), now);
@@ -362,7 +372,9 @@ class IntentCacheTest {
                 .toList();
     }
 
-    /** Nodes that are refused, so that the assembly keeps them as they were. */
+    /**
+     * Returns the nodes whose change is rejected, so that they keep their previous desired state.
+     */
     private List<String> stays() {
         return whole().rejections().stream()
                 .map(rejection -> rejection.key().replace("Node ", ""))

@@ -31,7 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a real API server seldom does: this one has no objects, and takes its time. */
+/**
+ * Tests the intent source against a fake API server without objects that responds slowly or with errors, which a real server rarely does.
+ */
 class KubernetesIntentSourceTest {
     private static final String LIST =
             """
@@ -127,7 +129,7 @@ class KubernetesIntentSourceTest {
             source.start(now -> {
                 heard.add(now);
                 if (heard.size() == 1) {
-                    throw new StackOverflowError("as of an object that is nested too deeply");
+                    throw new StackOverflowError("simulates an object that is nested too deeply");
                 }
             });
             await().atMost(Duration.ofSeconds(20)).until(() -> heard.size() == 2);
@@ -146,7 +148,9 @@ class KubernetesIntentSourceTest {
         assertThat(heard).hasSize(1);
     }
 
-    /** As after an update whose rights nobody applied. */
+    /**
+     * A permission can be missing after an upgrade whose RBAC rules were not applied.
+     */
     @Test
     void oneMissingRightStopsNothingElse() throws IOException {
         denied = "/clusters";

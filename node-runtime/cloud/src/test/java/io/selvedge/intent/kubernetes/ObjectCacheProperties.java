@@ -14,13 +14,17 @@ import java.util.TreeMap;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Whatever is missed, a follower ends with what the server has, and never with less meanwhile. */
+/**
+ * Checks that the cache converges to the objects of the API server, regardless of which watch events it misses.
+ */
 class ObjectCacheProperties {
     private static final int STEPS = 200;
     private static final int NAMES = 12;
     private static final Declared.Whole NOTHING = new Declared.Whole(List.of(), List.of());
 
-    /** A server, and one who hears of it as long as the connection stands. */
+    /**
+     * A simulated API server, and a cache that receives its watch events only while connected.
+     */
     private static final class Story {
         private final Random random;
         private final TreeMap<String, Long> server = new TreeMap<>();
@@ -32,7 +36,7 @@ class ObjectCacheProperties {
 
         Story(long seed) {
             random = new Random(seed);
-            // One that stays, as a list without any would be held for a mistake.
+            // Keep one object permanently, because the cache treats an empty list as an error.
             server.put("always", version);
             list();
         }
@@ -53,7 +57,9 @@ class ObjectCacheProperties {
             }
         }
 
-        /** No more than one while nobody hears of it, so that nobody has to confirm. */
+        /**
+         * Deletes an object. At most one deletion is missed while disconnected, so that no confirmation is required.
+         */
         private void remove(String name) {
             long missed =
                     known.objects().keySet().stream()

@@ -23,7 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What manifests make of a cloud that has a CNI of its own (N2, N13, N18). */
+/**
+ * Tests the desired state for a cluster whose cloud nodes run another CNI, such as Flannel or Calico.
+ */
 class CloudAssemblyTest {
 
     private static final String EDGE = "node-role.kubernetes.io/edge: ''";
@@ -124,7 +126,9 @@ class CloudAssemblyTest {
         assertThat(cloud(read.intent()).pods()).hasSize(1_002);
     }
 
-    /** Also holds that what is kept as the last good says the same. */
+    /**
+     * Assembles an example with additional manifests. Also asserts that the manifests survive being written and reread, as the last good copy is.
+     */
     private static IntentResult.Loaded read(String example, String more) throws IOException {
         var folder = Path.of("../../examples", example);
         var declared =

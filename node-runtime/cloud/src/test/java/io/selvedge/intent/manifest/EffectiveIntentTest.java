@@ -25,7 +25,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What stays of an intent while somebody edits its manifests. */
+/**
+ * Tests which parts of the desired state remain in effect while the manifests contain errors.
+ */
 class EffectiveIntentTest {
     private final Map<String, List<IpAddress>> names = new HashMap<>();
     @TempDir private Path folder;
@@ -105,7 +107,7 @@ class EffectiveIntentTest {
         assertThat(errors).singleElement().returns("node2.yaml", ManifestError::file);
 
         replace("node1.yaml", "10.244.1.0", "10.244.2.0");
-        assertThat(podCidrs("node1")).as("they may swap").isEqualTo("[10.244.2.0/24]");
+        assertThat(podCidrs("node1")).as("two nodes may swap their pod CIDRs").isEqualTo("[10.244.2.0/24]");
         assertThat(errors).isEmpty();
     }
 
@@ -191,14 +193,14 @@ class EffectiveIntentTest {
 
     @Test
     void aConnectorWithoutAnyAddressChangesNothing() throws IOException {
-        replace("fabric.yaml", "[10.99.1.2]", "[nobody.example.com]");
+        replace("fabric.yaml", "[10.99.1.2]", "[unknown.example.com]");
 
         assertThat(connector()).isEqualTo(addresses("10.99.1.2"));
         assertThat(errors)
                 .singleElement()
                 .satisfies(error -> {
                     assertThat(error.field()).isEqualTo("spec.connectors[0].publicAddresses[0]");
-                    assertThat(error.problem()).contains("nobody.example.com has no address");
+                    assertThat(error.problem()).contains("unknown.example.com has no address");
                 });
     }
 
@@ -218,7 +220,9 @@ class EffectiveIntentTest {
         assertThat(look()).isInstanceOf(IntentResult.Loaded.class);
     }
 
-    /** So is many a cluster on the day that its intent is first read. */
+    /**
+     * Many clusters already contain invalid Services when their desired state is first read.
+     */
     @Test
     void whatCannotEndANodeNeedNotBeGood() throws IOException {
         Files.delete(kept());

@@ -19,11 +19,15 @@ import java.util.stream.Collectors;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** What holds of an intent whatever people make of its manifests. */
+/**
+ * Checks the invariants of the assembled desired state under random edits of the manifests.
+ */
 class IntentAssemblyProperties {
     private static final int EDITS = 8;
 
-    /** Small fabrics, in which nearly every edit runs into another object. */
+    /**
+     * Generates a fabric so small that almost every edit conflicts with another object.
+     */
     private static String manifests(Random random) {
         var text = new StringBuilder();
         if (random.nextInt(8) > 0) {
@@ -69,7 +73,9 @@ class IntentAssemblyProperties {
                 .toString();
     }
 
-    /** Services, another cluster, and now and then Calico. */
+    /**
+     * Generates Services, another cluster, and sometimes Calico resources.
+     */
     private static String surroundings(Random random) {
         var text = new StringBuilder();
         for (int service = 0; service < 3; service++) {
@@ -134,7 +140,7 @@ class IntentAssemblyProperties {
             var declared = ManifestReader.read("all.yaml", manifests(random));
             var reading = IntentAssembly.assemble("intent", declared, last);
             if (!(reading instanceof IntentResult.Loaded(var intent, _, var good))) {
-                assertThat(last.objects()).as("a fabric that stood goes on").isEmpty();
+                assertThat(last.objects()).as("an accepted fabric is never dropped").isEmpty();
                 assertThat(reading.errors()).isNotEmpty();
                 continue;
             }

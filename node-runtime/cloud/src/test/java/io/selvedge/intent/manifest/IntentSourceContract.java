@@ -19,20 +19,30 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link IntentSource} keeps. */
+/**
+ * The tests that every {@link IntentSource} implementation must pass.
+ */
 public abstract class IntentSourceContract {
     protected final List<Declared> heard = new CopyOnWriteArrayList<>();
 
-    /** A source whose intent is readable and names {@code edges} edges. */
+    /**
+     * Creates a source with valid manifests that declare {@code edges} edges.
+     */
     protected abstract IntentSource source(int edges) throws Exception;
 
-    /** Changes the intent of the source to this many edges. */
+    /**
+     * Changes the manifests of the source to declare the given number of edges.
+     */
     protected abstract void change(int edges) throws Exception;
 
-    /** Adds manifests to the intent. */
+    /**
+     * Adds manifests to the source.
+     */
     protected abstract void add(String manifests) throws Exception;
 
-    /** Makes the intent unreadable. */
+    /**
+     * Makes the manifests of the source unreadable.
+     */
     protected abstract void spoil() throws Exception;
 
     @Test
@@ -86,7 +96,9 @@ public abstract class IntentSourceContract {
         }
     }
 
-    /** Which pods the service has, once that is assembled. */
+    /**
+     * Returns the pods of the Service by node, or an empty string if the Service has not been assembled yet.
+     */
     private String pods() {
         if (last() instanceof Declared.Whole whole
                 && IntentAssembly.assemble("intent", whole, LastGood.NOTHING)
@@ -108,10 +120,12 @@ public abstract class IntentSourceContract {
     }
 
     protected Declared last() {
-        return heard.isEmpty() ? new Declared.Unreadable("nothing yet") : heard.getLast();
+        return heard.isEmpty() ? new Declared.Unreadable("no update received yet") : heard.getLast();
     }
 
-    /** How many edges are declared; -1 when not all could be read. */
+    /**
+     * Returns the number of declared edges, or -1 if any manifest is unreadable or rejected.
+     */
     protected static int edges(Declared declared) {
         return declared instanceof Declared.Whole(var all, var rejected) && rejected.isEmpty()
                 ? (int) all.stream().filter(Declaration.OfNode.class::isInstance).count() - 1

@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.intent.manifest;
 
-/** Small manifests for tests. */
+/**
+ * Small YAML manifests for tests.
+ */
 public final class IntentTexts {
     private IntentTexts() {}
 
@@ -18,7 +20,9 @@ public final class IntentTexts {
         """;
     }
 
-    /** Node 0 is the connector, the others are edges. */
+    /**
+     * Returns a Node manifest. Node 0 is the connector, and all other nodes are edges.
+     */
     public static String node(int number) {
         return """
         apiVersion: v1
@@ -39,7 +43,9 @@ public final class IntentTexts {
         return all.toString();
     }
 
-    /** A service with one pod, on the first edge. */
+    /**
+     * Returns the manifests of a Service with one pod on node1.
+     */
     public static String service(String pod) {
         return """
         apiVersion: v1

@@ -377,8 +377,8 @@ class ManifestReaderTest {
     }
 
     @ParameterizedTest
-    @MethodSource
-    void bad(String text, int line, String field, String fix) {
+    @MethodSource("bad")
+    void reportsLineFieldAndFixForInvalidManifest(String text, int line, String field, String fix) {
         var parsed = ManifestReader.read("bad.yaml", text);
 
         assertThat(parsed.declarations()).isEmpty();

@@ -16,7 +16,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** That the manifests on the page about them are a fabric, and its error is what people see. */
+/**
+ * Checks that the examples in {@code docs/manifests.md} form a valid fabric, and that its example error matches the real message.
+ */
 class ManifestsPageTest {
     private static final Pattern BLOCK = Pattern.compile("(?s)```yaml\n(.*?)```");
     private static final Pattern ERROR = Pattern.compile("(?m)^! (nodes.yaml:.*)$");

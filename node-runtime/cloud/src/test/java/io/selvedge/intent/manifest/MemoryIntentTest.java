@@ -28,6 +28,6 @@ class MemoryIntentTest extends IntentSourceContract {
 
     @Override
     protected void spoil() {
-        memory.publish(new Declared.Unreadable("spoilt"));
+        memory.publish(new Declared.Unreadable("injected failure"));
     }
 }

@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Nodes as an API server has them, which were never a text. */
+/**
+ * Tests reading Nodes in parsed form without line numbers, as an API server provides them.
+ */
 class NodeManifestTest {
     @Test
     void fabEdgesSubnetsCountBeforeThePodCidrOfKubernetes() {

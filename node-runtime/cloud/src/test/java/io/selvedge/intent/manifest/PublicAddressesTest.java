@@ -8,7 +8,9 @@ import io.selvedge.intent.Declaration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Ports as people write them, and as the last good manifests keep them. */
+/**
+ * Tests parsing public addresses with ports, and formatting them for the last good copy of the manifests.
+ */
 class PublicAddressesTest {
     @ParameterizedTest
     @CsvSource({"connectorPort: 4567, 0", "connectorTCPPort: 443, 1", "connectorWorkers: true, 1"})

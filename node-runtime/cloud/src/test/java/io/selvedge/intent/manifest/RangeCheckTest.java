@@ -29,7 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Nobody gives out an address that another does: neither clusters nor Calico nor the Fabric. */
+/**
+ * Checks that the address ranges of the Fabric, of other clusters and of Calico cannot overlap.
+ */
 class RangeCheckTest {
     private LastGood last = LastGood.NOTHING;
     private IntentResult.@Nullable Loaded loaded;
@@ -132,7 +134,7 @@ class RangeCheckTest {
         assertThat(assemble(calico + block("10.244.7.64/26", "node0"))).isEmpty();
         assertThat(blocks("node0")).isEqualTo("[10.244.5.0/26, 10.244.7.64/26]");
         assertThat(assemble(calico())).isEmpty();
-        assertThat(blocks("node0")).as("with its last pod").isEqualTo("[]");
+        assertThat(blocks("node0")).as("blocks after Calico has released the last block").isEqualTo("[]");
     }
 
     @Test
@@ -203,7 +205,9 @@ class RangeCheckTest {
                 .formatted(name, cidr);
     }
 
-    /** It would end with its range, though nobody changed it. */
+    /**
+     * Dropping the node together with its range would remove a node whose manifest did not change.
+     */
     @Test
     void ofABlockThatIsInTheWayNoNodeEnds() {
         var before = calico() + block("10.244.5.0/26", "node0");
@@ -216,7 +220,7 @@ class RangeCheckTest {
         assertThat(last.objects()).containsKeys("Node node0", "Node node1");
 
         assertThat(assemble(calico().replace(pool("10.244.0.0/17", false), ""))).hasSize(1);
-        assertThat(last.objects()).as("without Calico").containsKey("Node node0");
+        assertThat(last.objects()).as("accepted objects after Calico is removed").containsKey("Node node0");
     }
 
     @Test
@@ -249,7 +253,9 @@ class RangeCheckTest {
                 + pool("10.244.0.0/17", false);
     }
 
-    /** What is wrong with it; what counts of it is remembered. */
+    /**
+     * Assembles the manifests, stores the accepted objects as the last good state, and returns the errors.
+     */
     private List<ManifestError> assemble(String text) {
         var reading =
                 IntentAssembly.assemble("intent", ManifestReader.read("all.yaml", text), last);

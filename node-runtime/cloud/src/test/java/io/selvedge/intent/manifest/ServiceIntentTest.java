@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What Services and EndpointSlices come to, as Kubernetes prints them. */
+/**
+ * Tests assembling services from Service and EndpointSlice manifests in the form that Kubernetes prints.
+ */
 class ServiceIntentTest {
     private static final String SERVICE =
             """
@@ -132,7 +134,7 @@ class ServiceIntentTest {
     @Test
     void eachPodIsReachedWhereItListens() {
         var without =
-                slice("till-3", 8080, pod("silent", "node2", true))
+                slice("till-3", 8080, pod("portless", "node2", true))
                         .replace("{ name: http, port: 8080, protocol: TCP }, ", "");
         var service =
                 till(
@@ -152,7 +154,7 @@ class ServiceIntentTest {
                         tuple("new1", 9090),
                         tuple("old", 8080),
                         tuple("new2", 9090),
-                        tuple("silent", 0));
+                        tuple("portless", 0));
     }
 
     @ParameterizedTest

@@ -12,7 +12,9 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** That no text of a manifest costs more than an error. */
+/**
+ * Checks that malformed or hostile YAML causes only an error message, and never a crash or excessive resource use.
+ */
 class YamlLimitsProperties {
     private static final String PIECES = "[]{}:,-#&*!|>'\"%@`?~ \n\t\\\u0000\u00e90aA";
 

@@ -11,7 +11,9 @@ import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When a node can spare its pod. */
+/**
+ * Tests how the operator classifies a node's health to decide whether its agent pod can be replaced.
+ */
 class OperatorTest {
 
     @ParameterizedTest

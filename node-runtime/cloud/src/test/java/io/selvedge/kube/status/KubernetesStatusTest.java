@@ -25,7 +25,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An API server that has trouble of its own. */
+/**
+ * Tests writing object status to an API server that returns errors.
+ */
 class KubernetesStatusTest {
     private static final byte[] SAID =
             """
@@ -78,7 +80,9 @@ class KubernetesStatusTest {
         }
     }
 
-    /** As one of an older kind, which no status fits. */
+    /**
+     * An object may reject every status update, for example if its resource definition is outdated.
+     */
     @Test
     void anObjectThatIsRefusedKeepsNoOtherWaiting() throws IOException {
         answer.set(422);

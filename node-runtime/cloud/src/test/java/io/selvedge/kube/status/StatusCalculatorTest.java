@@ -11,7 +11,9 @@ import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What is true of objects, by what nodes tell. */
+/**
+ * Tests computing the status conditions of Kubernetes objects from the reports of nodes.
+ */
 class StatusCalculatorTest {
     private static final String LINE = "communities/line-1";
 
@@ -43,7 +45,9 @@ class StatusCalculatorTest {
         assertThat(fabric.carries("fabrics/beijing").truth()).isEqualTo(Truth.UNKNOWN);
     }
 
-    /** One machine that is off is one Node that says so, and not all that had tunnels to it. */
+    /**
+     * A host that is powered off affects the status of its own Node, but not of the Nodes that had tunnels to it.
+     */
     @Test
     void whoIsOffIsNoFaultOfOthers() {
         fabric.silence("node3");

@@ -13,7 +13,9 @@ import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** When what is found is written, and how often. */
+/**
+ * Tests when and how often status changes are written to the API server.
+ */
 class StatusDebouncerTest {
     private static final String LINE = "communities/line-1";
 
@@ -24,7 +26,9 @@ class StatusDebouncerTest {
     private Instant again = now;
     private int written;
 
-    /** Looks, and writes what is due, as an API server takes it. */
+    /**
+     * Runs one debounce pass, applies the due write as an API server would, and returns the notable condition changes.
+     */
     private List<Stated> look() {
         var found = due.of(List.of(line), fabric.assessment()::of, now, now);
         again = found.again();
@@ -35,7 +39,7 @@ class StatusDebouncerTest {
         due.wrote(change, now);
         written++;
         line = fabric.object(LINE, change.next().status());
-        assertThat(line).as("what was written is read back").isEqualTo(change.next());
+        assertThat(line).as("the written status is read back unchanged").isEqualTo(change.next());
         return change.news();
     }
 
@@ -79,7 +83,9 @@ class StatusDebouncerTest {
         assertThat(carries().finding().truth()).hasToString("False");
     }
 
-    /** While a cloud node starts it can ask nobody, and all may be well. */
+    /**
+     * A cloud node cannot poll other nodes while it starts, although they may all be healthy.
+     */
     @Test
     void silenceIsSaidWhenItLasts() {
         look();

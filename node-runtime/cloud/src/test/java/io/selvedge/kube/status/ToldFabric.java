@@ -25,8 +25,7 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * A cluster that wants node0, a connector, and edges node1 to node3, all of them members of line-1;
- * and what its nodes tell, which is that all is well unless a test says otherwise.
+ * A fake Kubernetes cluster with scripted node reports, for status tests. It declares the connector node0 and the edges node1 to node3, all members of the Community line-1. Every node reports healthy tunnels unless a test changes its report.
  */
 final class ToldFabric {
     private final SortedMap<String, Told> nodes = new TreeMap<>();
@@ -43,8 +42,10 @@ final class ToldFabric {
         group("beijing.connector", "beijing.node1", "beijing.node2", "beijing.node3");
     }
 
-    /** Adds an object as an API server has it: it was never a text. */
-    @SuppressWarnings("unchecked") // all manifests here are maps
+    /**
+     * Adds an object in parsed form without line numbers, as an API server provides it.
+     */
+    @SuppressWarnings("unchecked") // all manifests in these tests are maps
     void add(String place, String manifest) {
         var yaml = new Load(LoadSettings.builder().build());
         objects.put(
@@ -67,7 +68,9 @@ final class ToldFabric {
         believed = Set.of(members);
     }
 
-    /** Has a node tell of its peers, of which some do not answer it. */
+    /**
+     * Sets a node's report: its number of peers, and the peers that do not respond to it.
+     */
     void tell(String node, int peers, String... silent) {
         nodes.put(
                 node,
@@ -82,7 +85,9 @@ final class ToldFabric {
         nodes.remove(node);
     }
 
-    /** What an object says; nothing when there is none. */
+    /**
+     * Returns the declarations of the object at the path, or an empty result if the object does not exist.
+     */
     Declared.Whole declaredBy(String place) {
         return objects.getOrDefault(place, new Declared.Whole(List.of(), List.of()));
     }
@@ -108,7 +113,9 @@ final class ToldFabric {
                 new NodePollResult(nodes, new HashMap<>(Map.of("line-1", believed))));
     }
 
-    /** What is found of an object, by its place. */
+    /**
+     * Returns the computed status conditions of the object at the path, such as {@code nodes/node1}.
+     */
     SortedMap<ConditionType, StatusCondition> find(String place) {
         return assessment().of(object(place, Map.of()));
     }
@@ -116,15 +123,14 @@ final class ToldFabric {
     StatusCondition carries(String place) {
         var finding = find(place).get(ConditionType.CARRIES);
         if (finding == null) {
-            throw new AssertionError("nothing is found of " + place);
+            throw new AssertionError("no Ready condition for " + place);
         }
         return finding;
     }
 
     /**
-     * An object as an API server has it.
-     *
-     * @param status null for none
+     * Returns the object at the path as an API server provides it.
+     * @param status the object's current status, or null if it has none
      */
     ObservedObject object(String place, @Nullable Map<String, Object> status) {
         var plural = place.substring(0, place.indexOf('/'));

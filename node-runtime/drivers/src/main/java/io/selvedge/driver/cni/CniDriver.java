@@ -19,24 +19,38 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps one file, {@code 10-selvedge.conflist}, in the folder where the runtime looks for it. */
+/**
+ * Reconciles the file {@code 10-selvedge.conflist} in the container runtime's CNI configuration directory.
+ */
 public final class CniDriver implements Driver<Conflist> {
-    /** Its name, in the runtime's folder of configurations. */
+    /**
+     * The name of Selvedge's conflist file in the CNI configuration directory.
+     */
     public static final String FILE = "10-selvedge.conflist";
 
-    /** The key of a file of our name that does not say what we would write. */
+    /**
+     * The resource key reported when the conflist file or the IPAM script differs from what this driver would write.
+     */
     private static final String ALTERED = "conflist altered";
 
-    /** What a runtime reads there. */
+    /**
+     * Matches the file names that a container runtime loads from the CNI configuration directory.
+     */
     private static final Pattern CONFIGURATION = Pattern.compile("[^.].*\\.(conf|conflist|json)");
 
-    /** How host-local calls the file of an address that a pod has. */
+    /**
+     * Matches the names of host-local lease files, which are pod IP addresses.
+     */
     private static final Pattern ADDRESS = Pattern.compile("[0-9a-f]*[.:][0-9a-f.:]+");
 
-    /** More than any conflist of ours has. */
+    /**
+     * The maximum number of bytes to read from the conflist file. A generated conflist is always smaller.
+     */
     private static final int LENGTH_MAX = 64 * 1024;
 
-    /** Of many pods, so many are named. */
+    /**
+     * The maximum number of pod addresses to list in a message.
+     */
     private static final int NAMED = 5;
 
     private final Path folder;
@@ -44,8 +58,8 @@ public final class CniDriver implements Driver<Conflist> {
     private final StickyIpam addresses;
 
     /**
-     * @param binDir where the runtime looks for plugins; null where pods do not keep their
-     *     addresses
+     * Creates a driver for the given CNI configuration and IPAM directories.
+     * @param binDir the CNI plugin directory, or null if pods need not retain their addresses across reboots
      */
     public CniDriver(Path confDir, Path ipamDir, @Nullable Path binDir) {
         this.folder = confDir;
@@ -78,7 +92,9 @@ public final class CniDriver implements Driver<Conflist> {
         return ousted != null || standing.isEmpty() ? ousted : left(standing.get());
     }
 
-    /** The runtime takes the first file by name, whoever wrote it. */
+    /**
+     * Describes a CNI configuration file that takes precedence over Selvedge's, or returns null. The runtime uses the file whose name sorts first.
+     */
     private @Nullable String ousted() throws IOException {
         try (var files = Files.list(folder)) {
             return files.map(each -> each.getFileName().toString())
@@ -87,13 +103,15 @@ public final class CniDriver implements Driver<Conflist> {
                     .findFirst()
                     .filter(first -> !first.equals(FILE))
                     .map(first ->
-                            "pods are attached as %s says, which sorts before %s: remove it, and restart these pods"
+                            ("pods are attached using the CNI configuration %s" + " because it sorts before %s; remove that file and" + " restart the affected pods")
                                     .formatted(folder.resolve(first), FILE))
                     .orElse(null);
         }
     }
 
-    /** Pods keep the addresses that they were given, also when the node is given other ranges. */
+    /**
+     * Describes pods whose addresses are outside the node's current pod CIDRs, or returns null. Running pods retain their addresses when the node's CIDRs change.
+     */
     private @Nullable String left(Conflist standing) throws IOException {
         var leases = addresses.ipamDir().resolve(standing.name());
         if (!Files.isDirectory(leases)) {
@@ -109,7 +127,7 @@ public final class CniDriver implements Driver<Conflist> {
                             .toList();
             return left.isEmpty()
                     ? null
-                    : "%d pods have addresses of a range that this node had before, and reach nobody: restart them (%s)"
+                    : ("%d pods have addresses from a previous pod CIDR of this node" + " and have no connectivity; restart them (%s)")
                             .formatted(
                                     left.size(),
                                     left.stream()
@@ -119,7 +137,9 @@ public final class CniDriver implements Driver<Conflist> {
         }
     }
 
-    /** Of IPv6 only where it has ranges at all: a machine may have lost it, and IPv4 goes on. */
+    /**
+     * Returns whether a pod address is outside all pod CIDRs. IPv6 addresses are ignored if the node has no IPv6 CIDR, because the pod still works over IPv4 after the host loses IPv6.
+     */
     private static boolean isOutside(IpAddress pod, SortedSet<Cidr> ranges) {
         var family = ranges.stream().filter(cidr -> cidr.isV6() == pod.isV6()).toList();
         return !(pod.isV6() && family.isEmpty())
@@ -129,7 +149,7 @@ public final class CniDriver implements Driver<Conflist> {
     @Override
     public void apply(Diff<Conflist> diff) throws IOException {
         if (diff.add().size() > 1) {
-            throw new IllegalArgumentException("a node has one conflist, not " + diff.add());
+            throw new IllegalArgumentException("a node can have only one conflist, but the diff adds " + diff.add());
         }
         if (!diff.add().isEmpty()) {
             var wanted = ConflistJson.render(diff.add().getFirst().resource(), addresses);
@@ -143,7 +163,9 @@ public final class CniDriver implements Driver<Conflist> {
         }
     }
 
-    /** A file that is no UTF-8 text, or has no end, reads as another text, not as an error. */
+    /**
+     * Reads the start of the conflist file. An oversized file or invalid UTF-8 is not an error; it only fails to match the expected text.
+     */
     private String text() throws IOException {
         return BoundedFile.beginning(file, LENGTH_MAX);
     }

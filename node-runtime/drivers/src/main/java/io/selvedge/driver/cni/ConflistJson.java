@@ -16,12 +16,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** A configuration list as CNI 0.4.0 spells it, and back. */
+/**
+ * Converts a CNI configuration list to and from the JSON format of CNI 0.4.0.
+ */
 final class ConflistJson {
     private ConflistJson() {}
 
     static String render(Conflist conflist, StickyIpam addresses) throws IOException {
-        // A pod gets one address of each set, from the first range that has room.
+        // A pod gets one address from each range set, taken from the first range with a free
+        // address.
         var families =
                 conflist.podCidrs().stream()
                         .collect(
@@ -30,7 +33,8 @@ final class ConflistJson {
                                         TreeMap::new,
                                         Collectors.mapping(
                                                 ConflistJson::range, Collectors.toList())));
-        // The plugin refuses a bridge with two gateways of IPv4, which the node gives it anyway.
+        // The bridge plugin rejects two IPv4 gateways on one bridge. The node agent assigns the
+        // gateway addresses anyway.
         boolean gateway = families.size() == conflist.podCidrs().size();
         var ipam = new LinkedHashMap<String, Object>();
         ipam.put("type", addresses.type());
@@ -66,7 +70,9 @@ final class ConflistJson {
         return JSON.std.with(JSON.Feature.PRETTY_PRINT_OUTPUT).asString(list) + "\n";
     }
 
-    /** The list that this text says; none if it says anything else than what we would write. */
+    /**
+     * Parses a conflist. Returns empty unless the text is exactly what {@link #render} would produce.
+     */
     static Optional<Conflist> parse(String text, StickyIpam addresses) {
         try {
             var list = JSON.std.mapFrom(text);
@@ -94,7 +100,9 @@ final class ConflistJson {
         return Optional.empty();
     }
 
-    /** All but the address of the probe. */
+    /**
+     * Returns the host-local range for a pod CIDR, excluding the address reserved for the probe pod.
+     */
     private static SequencedMap<String, Object> range(Cidr cidr) {
         var range = new LinkedHashMap<String, Object>();
         range.put("subnet", cidr.toString());

@@ -15,11 +15,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The plugin by which pods keep their addresses over a reboot: a script around host-local, in the
- * same folder.
- *
- * @param folder where the runtime looks for plugins; null for none that is known
- * @param ipamDir where host-local remembers the addresses it gave away
+ * Installs the IPAM plugin that gives pods the same addresses after a reboot. The plugin is a shell script that wraps the host-local plugin in the same directory.
+ * @param folder the CNI plugin directory, or null if it is unknown
+ * @param ipamDir the directory in which host-local stores its leases
  */
 record StickyIpam(@Nullable Path folder, Path ipamDir) {
     static final String PLAIN = "host-local";
@@ -27,12 +25,16 @@ record StickyIpam(@Nullable Path folder, Path ipamDir) {
     private static final String NAME = "selvedge-ipam";
     private static final int LENGTH_MAX = 64 * 1024;
 
-    /** The plugin that the conflist is to name. */
+    /**
+     * Returns the IPAM plugin type for the conflist: the wrapper script if host-local is in the plugin directory, and plain host-local otherwise.
+     */
     String type() {
         return folder != null && Files.isExecutable(folder.resolve(PLAIN)) ? NAME : PLAIN;
     }
 
-    /** Whether that is there as it should be. */
+    /**
+     * Returns whether the wrapper script is installed with the expected content, or is not needed.
+     */
     boolean stands() throws IOException {
         return folder == null
                 || type().equals(PLAIN)
@@ -43,7 +45,8 @@ record StickyIpam(@Nullable Path folder, Path ipamDir) {
 
     void install() throws IOException {
         if (folder != null && !stands()) {
-            // Runnable before it has its name: a pod may be made at any moment.
+            // Make the script executable before renaming it into place, because a pod can be
+            // created at any time.
             var made = folder.resolve("." + NAME);
             AtomicFile.write(made, script());
             Files.setPosixFilePermissions(made, PosixFilePermissions.fromString("rwxr-xr-x"));

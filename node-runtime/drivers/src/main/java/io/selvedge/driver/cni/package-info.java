@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The CNI configuration list that kubelet's runtime reads: {@link
- * io.selvedge.driver.cni.CniDriver}. Owns one file and knows no other in its folder.
+ * Manages the CNI configuration list (conflist) that the container runtime reads. {@link io.selvedge.driver.cni.CniDriver} owns one file in the CNI configuration directory and changes no other file there.
  */
 @NullMarked
 package io.selvedge.driver.cni;

@@ -5,10 +5,9 @@ package io.selvedge.driver.fabedge;
 import java.util.ArrayList;
 
 /**
- * FabEdge's part of what iptables-save(8) prints, as scripts for {@code iptables-restore
- * --noflush}. Where the host drops what is forwarded, the chain that lets pods pass stays.
- *
- * @param removal empty where there is nothing
+ * Scripts for {@code iptables-restore --noflush} that remove and restore FabEdge's iptables chains, derived from iptables-save(8) output. If the host's FORWARD policy is DROP, the filter table is left unchanged, because its FabEdge chain is what lets pod traffic through.
+ * @param removal the script that removes the chains; empty if there are none
+ * @param restoration the script that recreates the chains
  */
 record FabEdgeChains(String removal, String restoration) {
     private static final String OURS = "FABEDGE-";

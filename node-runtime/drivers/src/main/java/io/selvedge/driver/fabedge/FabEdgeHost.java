@@ -21,10 +21,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * An edge that FabEdge has served. Its bridge stays, and so do the pods on it, with their
- * addresses. Whatever interrupts either way, the same again goes on.
- *
- * @param kept the folder for what is put aside
+ * Migrates an edge host from FabEdge to Selvedge, and back. The pod bridge stays in place, and its pods retain their addresses. An interrupted migration or rollback can be resumed by running it again.
+ * @param kept the directory for the backup of FabEdge's state
  */
 public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) {
     private static final String NETWORK = "fabedge";
@@ -34,10 +32,14 @@ public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) 
     private static final List<String> FAMILIES = List.of("-4", "-6");
     private static final int FILE_MAX = 16 << 20;
 
-    /** How its pods are attached. */
+    /**
+     * The bridge and pod CIDRs from FabEdge's CNI configuration.
+     */
     public record Attachment(String bridge, SortedSet<Cidr> podCidrs) {}
 
-    /** One of the four sets of iptables that a host can have. */
+    /**
+     * One of the four iptables rule sets that a host can have: the nft or legacy backend, for IPv4 or IPv6.
+     */
     private record Tables(String backend, String family) {
         String program() {
             return "xtables-" + backend + "-multi";
@@ -55,12 +57,16 @@ public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) 
                                     .map(family -> new Tables(backend, family)))
                     .toList();
 
-    /** Whether its things were put aside, or that was begun. */
+    /**
+     * Returns whether FabEdge's state has been backed up, which means that the migration has started or finished.
+     */
     public boolean isAdopted() {
         return Files.exists(kept.resolve(CONFLIST));
     }
 
-    /** Whether its conflist is where the runtime looks. */
+    /**
+     * Returns whether FabEdge's conflist is in the CNI configuration directory.
+     */
     public boolean isAttaching() {
         return Files.exists(confDir.resolve(CONFLIST));
     }
@@ -73,17 +79,21 @@ public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) 
         var cidrs = new TreeSet<>(values(text, "subnet").map(Cidr::parse).toList());
         if (bridge.isEmpty() || cidrs.isEmpty()) {
             throw new IOException(
-                    file + " names no bridge, or no subnet: it is not as FabEdge writes it");
+                    file + " is not a valid FabEdge CNI configuration: the bridge or" + " subnet is missing");
         }
         return new Attachment(bridge.get(), cidrs);
     }
 
-    /** Whether a pod has this address. */
+    /**
+     * Returns whether FabEdge has leased this address to a pod.
+     */
     public boolean hasGiven(IpAddress address) {
         return Files.exists(ipamDir.resolve(NETWORK).resolve(address.toString()));
     }
 
-    /** Takes its routes, policies, chains, sets and conflist away, and its leases over. */
+    /**
+     * Backs up FabEdge's state, removes its routes, XFRM policies, iptables chains, ipsets and conflist, and takes over its IPAM leases.
+     */
     public void adopt() throws IOException {
         if (!isAdopted()) {
             putAside();
@@ -100,14 +110,17 @@ public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) 
             load(tables, chains(tables).removal());
         }
         for (var line : read(SETS).lines().filter(each -> each.startsWith("create ")).toList()) {
-            said("ipset", "destroy", line.split(" ", -1)[1]); // One that a chain needs stays.
+            said("ipset", "destroy", line.split(" ", -1)[1]); // An ipset that a chain still uses is not
+                                                              // destroyed.
         }
         said("ip", "link", "del", "dev", "fabedge-dummy0");
         moveLeases(NETWORK, HostConfig.NETWORK);
         AtomicFile.delete(confDir.resolve(CONFLIST));
     }
 
-    /** Once all of Selvedge's but the bridge is gone. */
+    /**
+     * Restores FabEdge's state from the backup. Call this after removing all of Selvedge's state except the pod bridge.
+     */
     public void giveBack() throws IOException {
         if (!read(SETS).isEmpty()) {
             host.run(read(SETS), "ipset", "-exist", "restore");
@@ -145,7 +158,9 @@ public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) 
                 kept.resolve(CONFLIST), BoundedFile.text(confDir.resolve(CONFLIST), FILE_MAX));
     }
 
-    /** One that is gone already, or whose gateway is, holds no other up. */
+    /**
+     * Applies an {@code ip route} verb to every backed-up route. A route that fails, because it or its gateway no longer exists, does not block the other routes.
+     */
     private void routes(String family, String verb) throws IOException {
         var batch =
                 read("routes" + family)
@@ -167,7 +182,9 @@ public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) 
         }
     }
 
-    /** host-local files by the network's name, and frees by the container's. */
+    /**
+     * Moves host-local leases to another network name. The plugin stores leases by network name but releases them by container ID, so the moved leases can still be released.
+     */
     private void moveLeases(String from, String to) throws IOException {
         if (!Files.isDirectory(ipamDir.resolve(from))) {
             return;
@@ -182,7 +199,10 @@ public record FabEdgeHost(Commands host, Path confDir, Path ipamDir, Path kept) 
         Files.delete(ipamDir.resolve(from));
     }
 
-    /** Nothing where the kernel has nothing of the kind; a program that is missing throws. */
+    /**
+     * Returns the standard output of a command, which is empty if the kernel lacks the feature.
+     * @throws IOException if the program is not installed
+     */
     private String said(String... command) throws IOException {
         return host.attempt(Map.of(), "", List.of(command)).stdout();
     }

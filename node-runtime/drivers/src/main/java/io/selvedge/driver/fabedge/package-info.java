@@ -2,8 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * What FabEdge's agent leaves on an edge, put aside and put back (O7). The way in is {@link
- * io.selvedge.driver.fabedge.FabEdgeHost}. No running node needs any of it.
+ * Backs up, removes and restores the state that the FabEdge agent leaves on an edge host, for migration and rollback. The entry point is {@link io.selvedge.driver.fabedge.FabEdgeHost}. A running node does not use this package.
  */
 @NullMarked
 package io.selvedge.driver.fabedge;

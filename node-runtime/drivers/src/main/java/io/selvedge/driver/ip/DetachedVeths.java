@@ -12,22 +12,26 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pods whose cable is in no bridge, for somebody pulled it or deleted the bridge: no runtime looks
- * at that again, and the probe, which is plugged in anew, would not show it. Such a cable is ours
- * when its other end has an address of our pods.
+ * Finds and reattaches pod veth devices that were detached from the pod bridge, or whose bridge was deleted.
+ * <p>The container runtime never rechecks the attachment, and the probe pod would not reveal the problem because it is recreated. A veth is considered managed if its peer has an address in this node's pod CIDRs.
  */
 record DetachedVeths(Commands commands) {
-    /** Their namespaces by cable, among the devices of {@code ip -j -d address show}. */
+    /**
+     * Returns the network namespace of each detached pod, keyed by veth name.
+     * @param links the output of {@code ip -j -d address show}
+     */
     Map<String, String> of(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
         return ours(bridge, IpListing.looseCables(links));
     }
 
-    /** In words, those whom somebody has plugged into another bridge, which is not ours to undo. */
+    /**
+     * Describes pods whose veth is attached to a different bridge, or returns null if there are none. Selvedge reports such a change but does not undo it.
+     */
     @Nullable String astray(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
         var cables = ours(bridge, IpListing.cablesBeside(bridge.name(), links)).keySet();
         return cables.isEmpty()
                 ? null
-                : "%d pods hang on another bridge than %s, and reach nobody: restart them, or 'ip link set %s nomaster'"
+                : ("%d pods are attached to a bridge other than %s and have no" + " connectivity; restart them, or detach each veth, for example with" + " 'ip link set %s nomaster'")
                         .formatted(cables.size(), bridge.name(), cables.iterator().next());
     }
 
@@ -52,8 +56,7 @@ record DetachedVeths(Commands commands) {
     }
 
     /**
-     * As the bridge plugin did; and they ask anew for their gateway, which may be another bridge.
-     * One that has ended is left alone.
+     * Reattaches detached veths with the same settings as the CNI bridge plugin. Also flushes each pod's neighbor entry for its gateway, because the bridge may have been recreated. Pods that have exited are skipped.
      */
     void plugIn(PodBridge bridge, List<Map<String, Object>> links) throws IOException {
         for (var loose : of(bridge, links).entrySet()) {
@@ -77,7 +80,9 @@ record DetachedVeths(Commands commands) {
         }
     }
 
-    /** Nothing of a pod that has ended meanwhile. */
+    /**
+     * Runs {@code ip -j} and parses the output. Returns an empty list if the command fails, for example because the pod has exited.
+     */
     private List<Map<String, Object>> list(String... arguments) throws IOException {
         var command = new ArrayList<>(List.of("ip", "-j"));
         command.addAll(List.of(arguments));

@@ -17,13 +17,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What keeps a device of ours from carrying although it is there and has its addresses, and what
- * mends that. The devices of others, as the bridge of another CNI, have none.
- *
- * @param links as {@code ip -j -d address show} lists them
- * @param routes the kernel's own, as {@code ip -j -d route show} lists them
- * @param values of those {@link #settings} that there are
- * @param v6 whether the fabric has IPv6
+ * Detects settings that stop a managed network device from forwarding even though it exists and has its addresses, and generates the commands that fix them. Foreign devices, such as the bridge of another CNI plugin, are never reported as faulty.
+ * @param links the output of {@code ip -j -d address show}
+ * @param routes the routes created by the kernel, from {@code ip -j -d route show}
+ * @param values the current values of those {@link #settings} that exist
+ * @param v6 whether the fabric uses IPv6
  */
 record DeviceFaults(
         List<Map<String, Object>> links,
@@ -32,12 +30,16 @@ record DeviceFaults(
         boolean v6) {
     private static final Set<String> TUNNELS = Set.of("tun", "xfrm");
 
-    /** The names of the kernel's settings that are looked at for a device. */
+    /**
+     * Returns the names of the sysctls that are checked for a device.
+     */
     static List<String> settings(String device) {
         return Stream.concat(Stream.of(v6Disabled(device)), announcing(device)).toList();
     }
 
-    /** What is to be written before the addresses of a difference can be given. */
+    /**
+     * Returns the sysctl assignments that enable IPv6 on every device to which the diff adds an IPv6 address. They must be written before the addresses are added.
+     */
     static List<String> v6Enabled(Diff<IpResource> diff) {
         return diff.add().stream()
                 .flatMap(planned ->
@@ -58,7 +60,9 @@ record DeviceFaults(
         return "net.ipv6.conf." + device + ".disable_ipv6";
     }
 
-    /** By which a bridge that gets another hardware address tells its pods. */
+    /**
+     * Returns the names of the sysctls that make a bridge notify its pods when its MAC address changes.
+     */
     private static Stream<String> announcing(String device) {
         return Stream.of(
                 "net.ipv4.conf." + device + ".arp_notify",
@@ -72,7 +76,7 @@ record DeviceFaults(
     }
 
     /**
-     * Lines for {@code ip -batch} that go before addresses: too small a device takes none of IPv6.
+     * Returns the {@code ip -batch} lines that fix the link state, MTU and bridge ports of a device. They must run before addresses are added, because a device with a small MTU rejects IPv6 addresses.
      */
     static List<String> ofLinks(List<Map<String, Object>> links, String device) {
         var lines = new ArrayList<String>();
@@ -107,7 +111,9 @@ record DeviceFaults(
         return lines;
     }
 
-    /** Lines for {@code ip -batch} that follow its addresses. */
+    /**
+     * Returns the {@code ip -batch} lines that restore the connected routes and the link-local address of the pod bridge. They must run after its addresses are added.
+     */
     List<String> ofBridge(String device) {
         var podCidrs =
                 IpListing.podBridges(links)
@@ -118,7 +124,8 @@ record DeviceFaults(
         podCidrs.stream()
                 .filter(pods -> !isRouted(pods, device))
                 .forEach(pods -> lines.add(connected(pods, device)));
-        // Without one it asks for no neighbour to whom it forwards (RFC 4861, 7.2.2).
+        // Without a link-local address, the bridge sends no neighbor solicitations for forwarded
+        // packets (RFC 4861, 7.2.2).
         if (podCidrs.stream().anyMatch(Cidr::isV6)
                 && bridge(links, device).noneMatch(IpListing::hasLinkLocal)) {
             lines.add("address replace fe80::53/64 dev %s nodad".formatted(device));
@@ -126,7 +133,9 @@ record DeviceFaults(
         return lines;
     }
 
-    /** Settings to write, {@code name=value}. */
+    /**
+     * Returns the sysctl assignments, as {@code name=value}, that a device needs.
+     */
     List<String> sysctls(String device) {
         return Stream.concat(
                         tunnel(links, device)
@@ -169,7 +178,9 @@ record DeviceFaults(
                                 .equals(pods));
     }
 
-    /** As the kernel lays it with an address: behind another's to the same prefix, which stays. */
+    /**
+     * Returns the command that recreates the connected route for a pod CIDR as the kernel would. The route is appended, so a foreign route to the same prefix stays in place.
+     */
     private static String connected(Cidr pods, String device) {
         return "route append %s dev %s proto kernel %s"
                 .formatted(

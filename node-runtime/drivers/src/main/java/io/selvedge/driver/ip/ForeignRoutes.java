@@ -13,13 +13,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Others' rules and routes that are for a part of the pods, on a node whose pods are ours. */
+/**
+ * Detects routing rules and routes of other programs that divert the traffic of some pods, on a node where Selvedge is the CNI plugin.
+ */
 final class ForeignRoutes {
     private ForeignRoutes() {}
 
     /**
-     * One of them in words, from the rules and the main table of one family; null when there is
-     * none.
+     * Describes the first conflicting rule or route of one address family, or returns null if there is none.
+     * @param routes the routes of the main table
      */
     static @Nullable String first(
             PodBridge pods,
@@ -32,7 +34,8 @@ final class ForeignRoutes {
                         .map(route -> cidr(text(route, "dst"), null, v6))
                         .toList();
         var own = List.copyOf(pods.podCidrs());
-        // The node has these on its own device, too, and IPv6 has a route for each address.
+        // The node also has the gateway addresses on its own device, and IPv6 creates a route for
+        // each address.
         var gateways = own.stream().map(each -> each.gateway().asCidr()).toList();
         var ip = v6 ? "ip -6" : "ip";
         var jumps = new GotoRules(rules, v6);
@@ -42,7 +45,7 @@ final class ForeignRoutes {
                         .filter(rule ->
                                 isPart(rule, "dst", clusters, v6) || isPart(rule, "src", own, v6))
                         .map(rule ->
-                                "somebody else's rule goes before ours for some pods: '%s rule show priority %d' shows it"
+                                ("a foreign routing rule takes precedence over" + " Selvedge's rules for some pods; inspect it with" + " '%s rule show priority %d'")
                                         .formatted(ip, number(rule, "priority")));
         var byRoute =
                 routes.stream()
@@ -52,7 +55,7 @@ final class ForeignRoutes {
                                         && isPart(route, "dst", own, v6))
                         .filter(route -> !gateways.contains(cidr(text(route, "dst"), null, v6)))
                         .map(route ->
-                                "somebody else's route takes packets for this node's pods away: '%s route del %s' removes it"
+                                ("a foreign route diverts packets for this node's" + " pods; remove it with '%s route del %s'")
                                         .formatted(ip, text(route, "dst")));
         return Stream.concat(byRule, byRoute).findFirst().orElse(null);
     }
@@ -61,7 +64,9 @@ final class ForeignRoutes {
         return text(entry, "protocol").equals(Integer.toString(IpBatch.PROTOCOL));
     }
 
-    /** What is for all of them stops probes, too, and is found by these. */
+    /**
+     * Returns whether a rule or route matches a strict subset of one of the prefixes. An entry that matches a whole prefix also breaks the health probes, so the probes detect it.
+     */
     private static boolean isPart(
             Map<String, Object> entry, String end, List<Cidr> wholes, boolean v6) {
         var said = text(entry, end);

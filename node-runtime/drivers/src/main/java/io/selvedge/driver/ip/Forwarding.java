@@ -9,11 +9,15 @@ import java.util.SequencedMap;
 import java.util.SortedSet;
 import java.util.stream.Stream;
 
-/** The settings of single devices that stop what the whole machine forwards. */
+/**
+ * The per-device sysctls that can block packet forwarding even when it is enabled for the whole host.
+ */
 final class Forwarding {
     private Forwarding() {}
 
-    /** By name, what a device has to be set to. */
+    /**
+     * Returns the required sysctl values for a device, keyed by sysctl name.
+     */
     static SequencedMap<String, String> settings(String device) {
         var settings = new LinkedHashMap<String, String>();
         settings.put("net.ipv4.conf." + device + ".forwarding", "1");
@@ -21,7 +25,9 @@ final class Forwarding {
         return settings;
     }
 
-    /** The devices of which no setting, as far as there is one, stands in the way. */
+    /**
+     * Returns the devices whose sysctls allow forwarding. A sysctl that does not exist is treated as correct.
+     */
     static Stream<Forwarder> among(SortedSet<String> devices, Map<String, String> values) {
         return devices.stream()
                 .filter(device ->

@@ -17,13 +17,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The rules by which packets to the fabric jump over those of others to the first of ours.
- *
- * <p>A rule that is added without a priority comes just before all others, and wg-quick(8) counts
- * on that. So no fixed place is safe: a jump stands just before the first rule of another, and only
- * while there is one.
- *
- * @param rules from {@code ip -j -d rule show}, of one family
+ * Computes the {@code goto} routing rules that make packets for the fabric skip foreign rules and continue at Selvedge's first rule.
+ * <p>The kernel puts a rule that is added without a priority before all other rules, and wg-quick(8) relies on that, so no fixed priority is safe. A goto rule is therefore placed just before the first foreign rule, and exists only while there is a foreign rule.
+ * @param rules the output of {@code ip -j -d rule show} for one address family
  */
 record GotoRules(List<Map<String, Object>> rules, boolean v6) {
     private record Jump(Cidr to, long priority, long target) {
@@ -32,7 +28,9 @@ record GotoRules(List<Map<String, Object>> rules, boolean v6) {
         }
     }
 
-    /** Those of which all stands, and those that have a jump left over. */
+    /**
+     * Returns the observed {@link IpResource.Precedence} resources: protected prefixes whose goto rules are correct, and other prefixes that have a leftover goto rule.
+     */
     Stream<IpResource> precedences() {
         var guarded = guarded();
         var prefixes = new TreeSet<>(guarded);
@@ -43,7 +41,9 @@ record GotoRules(List<Map<String, Object>> rules, boolean v6) {
                 .map(IpResource.Precedence::new);
     }
 
-    /** For {@code ip -batch}: what makes them as they are to be. */
+    /**
+     * Returns the {@code ip -batch} lines that add missing goto rules and delete obsolete goto rules.
+     */
     List<String> lines() {
         return Stream.concat(
                         missing().map(jump -> "rule add " + jump.words()),
@@ -51,7 +51,9 @@ record GotoRules(List<Map<String, Object>> rules, boolean v6) {
                 .toList();
     }
 
-    /** Whether packets to the fabric come to a rule of another before they come to a path. */
+    /**
+     * Returns whether packets for the fabric are evaluated against a foreign rule before they reach the rule for the path routing table.
+     */
     boolean isMet(Map<String, Object> rule) {
         long priority = number(rule, "priority");
         return priority < HostConfig.PATH_PRIORITY
@@ -67,7 +69,9 @@ record GotoRules(List<Map<String, Object>> rules, boolean v6) {
         return standing().stream().filter(Predicate.not(wanted()::contains));
     }
 
-    /** None over the kernel's own rule for the host's addresses, which some have moved. */
+    /**
+     * Returns the goto rules that should exist. Returns none if they would skip the kernel's rule for local addresses, which some programs move to a later priority.
+     */
     private List<Jump> wanted() {
         var guarded = guarded();
         var others =

@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A difference as lines for {@code ip -batch}, in an order in which each finds what it needs. The
- * lines of rules are kept by family, because ip(8) takes that from its options alone.
- *
- * @param devices those that are to be made, before all else
- * @param sysctls settings to write, {@code name=value}
+ * Translates a diff of IP resources into {@code ip -batch} lines, ordered so that dependencies are created first. Routing rules are grouped by address family, because ip(8) takes the family only from its command-line options.
+ * @param devices the lines that create devices, which run before all other lines
+ * @param first the lines that run before the routing rules
+ * @param last the lines that run after the routing rules
+ * @param sysctls the sysctl assignments, as {@code name=value}
  */
 record IpBatch(
         List<String> devices,
@@ -27,17 +27,24 @@ record IpBatch(
         List<String> rules6,
         List<String> last,
         List<String> sysctls) {
-    /** Marks our routes and rules in the kernel. */
+    /**
+     * The routing protocol number that marks kernel routes and rules as managed by Selvedge.
+     */
     static final int PROTOCOL = 83;
 
-    /** The alias of our devices. */
+    /**
+     * The interface alias that marks a device as managed by Selvedge.
+     */
     static final String ALIAS = "selvedge";
 
-    /** Later than any other route, so that whatever leads somewhere wins. */
+    /**
+     * The metric of unreachable routes. It is higher than any other metric, so every usable route to the same prefix takes precedence.
+     */
     static final long METRIC_UNREACHABLE = 4278198272L;
 
     /**
-     * @param bridges the bridges there are, ours or not yet, with their global addresses
+     * Builds the batch for a diff.
+     * @param bridges the global addresses of all existing bridges, managed or not, keyed by bridge name
      */
     static IpBatch of(Diff<IpResource> diff, Map<String, List<String>> bridges) {
         var batch =
@@ -68,7 +75,9 @@ record IpBatch(
         return batch;
     }
 
-    /** Whether the pods are another CNI's from now on, which keeps their bridge as it is. */
+    /**
+     * Returns whether the diff hands the pods over to another CNI plugin, in which case the addresses of the pod bridge must stay.
+     */
     private static boolean makesRoom(Diff<IpResource> diff) {
         return diff.add().stream()
                 .anyMatch(each ->
@@ -102,7 +111,8 @@ record IpBatch(
                 first.add("link set dev " + name + " alias " + ALIAS + " up");
             }
             case IpResource.Address(var address, var device) -> {
-                // One of the link is for who asks for it, and the source of nothing else.
+                // A link-local address gets host scope, so that it answers requests but is never
+                // chosen as a source address.
                 var how =
                         address.isV6() ? " nodad" : address.isOfUseToOthers() ? "" : " scope host";
                 first.add("address add " + address.asCidr() + " dev " + device + how);
@@ -117,7 +127,8 @@ record IpBatch(
                         podCidrs.stream()
                                 .map(cidr -> "%s/%d".formatted(cidr.gateway(), cidr.length()))
                                 .toList();
-                // Others stay all the while: with an address go the routes of its pods.
+                // Leave the gateway addresses in place, because deleting an address also deletes
+                // the route to its pods.
                 bridges.getOrDefault(name, List.of()).stream()
                         .filter(address -> !gateways.contains(address))
                         .forEach(address ->
@@ -128,7 +139,7 @@ record IpBatch(
                 }
                 first.add("link set dev " + name + " alias " + IpDriver.PODS_ALIAS + " up");
             }
-            // More than a line: see ProbeNamespace and Jumps.
+            // These need more than one batch line; see ProbeNamespace and GotoRules.
             case IpResource.ProbePod _, IpResource.Precedence _ -> {}
             case IpResource.DeviceRoute(var to, var device) ->
                     first.add("route add " + deviceRoute(to, device));
@@ -150,7 +161,8 @@ record IpBatch(
             case IpResource.Device(var name) -> last.add("link del dev " + name);
             case IpResource.Address(var address, var device) ->
                     last.add("address del " + address.asCidr() + " dev " + device);
-            // The pods of a node that lost its CIDR are cut off, and still there.
+            // When a node loses its pod CIDR, its pods still exist, so flush the addresses but do
+            // not delete the bridge.
             case IpResource.PodBridge(var name, _) ->
                     last.add("address flush dev " + name + " scope global");
             case IpResource.ProbePod _, IpResource.Precedence _ -> {}
@@ -161,14 +173,13 @@ record IpBatch(
             case IpResource.EdgeRoute route -> last.add("route del " + edgeRoute(route));
             case IpResource.PathRoute route -> last.add("route del " + pathRoute(route));
             case IpResource.ProbeRoute route -> last.add("route del " + probeRoute(route));
-            // A setting always has some value: another one replaces it, nothing removes it.
+            // A sysctl always has a value, so it can be overwritten but not removed.
             case IpResource.Forwarder _, IpResource.Sysctl _ -> {}
         }
     }
 
     /**
-     * A bridge that was given none has that of one of its pods, and another when that ends, which
-     * the others learn only late. A local one, and the same each time.
+     * Derives a stable, locally administered MAC address for the pod bridge from its gateway address. Without a fixed address, the bridge uses the MAC address of one of its ports and changes it when that pod exits, which the other pods notice only after a delay.
      */
     private static String mac(IpAddress gateway) {
         var bytes = gateway.bytes().toArray();

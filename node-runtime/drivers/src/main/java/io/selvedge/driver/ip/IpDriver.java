@@ -21,17 +21,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Devices, addresses, routes, rules and settings of the kernel, through ip(8) and sysctl(8).
- *
- * <p>A setting is observed for the names given at construction, with the value it has, whoever gave
- * it; so a setting that is no longer planned keeps its value. A name that does not exist yet (of a
- * device to come) is not observed, and setting it fails until it does, after all else was made.
+ * Reconciles the kernel's network devices, addresses, routes, routing rules and sysctls through ip(8) and sysctl(8).
+ * <p>The sysctls passed to the constructor are reported with their current values, regardless of which program set them. A sysctl that is removed from the plan retains its value. A sysctl of a device that does not exist yet is not reported, and writing it fails until the device exists; sysctls are written last so that such a failure does not block other changes.
  */
 public final class IpDriver implements Driver<IpResource> {
-    /** The alias of the bridge that pods are attached to, since it is as planned. */
+    /**
+     * The interface alias that marks the pod bridge as fully configured by Selvedge.
+     */
     public static final String PODS_ALIAS = "selvedge-pods";
 
-    /** Each is answered by a line of JSON; that of rules by IPv4's only. */
+    /**
+     * The {@code ip -batch} commands that read the current state. Each command prints one line of JSON. The rule listing covers IPv4 only.
+     */
     private static final String LOOK =
             """
             address show
@@ -43,7 +44,9 @@ public final class IpDriver implements Driver<IpResource> {
 
     private static final String FORWARDING_V6 = "net.ipv6.conf.all.forwarding";
 
-    /** Lines of a batch that an error repeats. */
+    /**
+     * The maximum number of batch lines to quote in an error message.
+     */
     private static final int TOLD_MAX = 20;
 
     private final Commands commands;
@@ -51,16 +54,18 @@ public final class IpDriver implements Driver<IpResource> {
     private final SortedSet<String> forwarders;
     private final ProbeNamespace probe;
 
-    /** As last observed. */
+    /**
+     * The pod bridges found by the last call to {@link #observe}.
+     */
     private List<IpResource.PodBridge> bridges = List.of();
 
     private List<Map<String, Object>> observed = List.of();
 
     /**
-     * @param sysctls names of the settings that are looked at; others are, once they were planned
-     * @param forwarders names of the devices that have to forward, until a difference says
-     *     otherwise
-     * @param probe where the probe pod goes
+     * Creates a driver for the IP stack of the network namespace in which the commands run.
+     * @param sysctls the names of the sysctls to observe; other sysctls are observed once they have been planned
+     * @param forwarders the names of the devices that must forward packets, until a diff changes this set
+     * @param probe the network namespace of the probe pod
      */
     public IpDriver(
             Commands commands,
@@ -73,7 +78,9 @@ public final class IpDriver implements Driver<IpResource> {
         this.forwarders = new TreeSet<>(forwarders);
     }
 
-    /** The names of all settings of the kernel that may be changed for a device that forwards. */
+    /**
+     * Returns the names of all sysctls that this driver may change for a forwarding device.
+     */
     public static List<String> settingsOf(String device) {
         return Stream.concat(
                         Forwarding.settings(device).keySet().stream(),
@@ -141,16 +148,14 @@ public final class IpDriver implements Driver<IpResource> {
             if (planned.resource() instanceof IpResource.PodBridge pods
                     && IpListing.isOfAnother(links, pods)) {
                 throw new IOException(
-                        "the bridge %s belongs to another network, whose pods it serves: set cni.bridge"
-                                        .formatted(pods.name())
-                                + " to another name, or remove that network");
+                        ("bridge %s is in use by the pods of another CNI network;" + " set cni.bridge").formatted(pods.name()) + " to a different name, or remove that network");
             }
         }
         var batch = IpBatch.of(withoutReplaced(diff), IpListing.bridges(links));
         batch(batch.devices());
         var early = ofLinks(links);
-        if (!early.isEmpty()) { // What fails of these keeps nothing from being closed, and is told
-            // last.
+        if (!early.isEmpty()) { // Failures here must not block the fail-closed routes. They are
+                                // reported by the final repair step.
             commands.attempt(
                     Map.of(),
                     String.join("\n", early) + "\n",
@@ -175,7 +180,7 @@ public final class IpDriver implements Driver<IpResource> {
         if (batch.sysctls().stream().anyMatch(each -> each.startsWith(FORWARDING_V6 + "="))) {
             keepRouterAdvertisements();
         }
-        // A device that is yet to come takes the defaults.
+        // A device that does not exist yet will get the default sysctl values.
         var absent =
                 forwarders.stream()
                         .filter(device ->
@@ -195,7 +200,9 @@ public final class IpDriver implements Driver<IpResource> {
         }
     }
 
-    /** Last, for it is of devices as the rest has left them. */
+    /**
+     * Repairs faulty device settings. This runs last, because it inspects the devices after all other changes.
+     */
     private void mend() throws IOException {
         var seen = look();
         var links = IpListing.objects(seen.getFirst());
@@ -230,7 +237,9 @@ public final class IpDriver implements Driver<IpResource> {
         }
     }
 
-    /** Another's route or rule may take packets of some pods alone, and no probe need show it. */
+    /**
+     * Reports foreign routes, foreign rules and misattached veths that affect only some pods, which the health probes may not detect.
+     */
     @Override
     public @Nullable String hindrance() throws IOException {
         var others = new ArrayList<>(intruders("-4"));
@@ -238,7 +247,7 @@ public final class IpDriver implements Driver<IpResource> {
             others.addAll(intruders("-6"));
         }
         if (!others.isEmpty()) {
-            return "somebody else's route takes packets of pods away: 'ip route del %s table %d' removes it"
+            return "a foreign route diverts pod traffic; remove it with 'ip route del %s table %d'"
                     .formatted(others.getFirst(), HostConfig.PATH_TABLE);
         }
         for (var pods : bridges) {
@@ -262,7 +271,9 @@ public final class IpDriver implements Driver<IpResource> {
         return null;
     }
 
-    /** Without any route there is no such table, which is an error to ip(8), and half an answer. */
+    /**
+     * Returns the foreign routes that override managed routes in the path routing table. An empty table does not exist, and ip(8) then fails with partial output, so a failure is treated as no routes.
+     */
     private List<String> intruders(String family) throws IOException {
         var table = Integer.toString(HostConfig.PATH_TABLE);
         var command = List.of("ip", "-j", family, "route", "show", "table", table);
@@ -272,7 +283,9 @@ public final class IpDriver implements Driver<IpResource> {
                 : List.of();
     }
 
-    /** A bridge with other addresses, or a route with another hop, is not taken away besides. */
+    /**
+     * Removes from a diff the deletions of bridges and routes that an addition in the same diff replaces in place.
+     */
     private static Diff<IpResource> withoutReplaced(Diff<IpResource> diff) {
         var remove = new TreeSet<>(diff.remove());
         if (diff.add().stream().anyMatch(each -> each.resource() instanceof IpResource.PodBridge)) {
@@ -280,7 +293,7 @@ public final class IpDriver implements Driver<IpResource> {
         }
         for (var planned : diff.add()) {
             if (planned.resource() instanceof IpResource.EdgeRoute(var to, _)) {
-                // Invariant: '!' follows ' '.
+                // '!' follows ' ' in ASCII, so this range covers all keys with the prefix.
                 remove.subSet("edge " + to + " ", "edge " + to + "!").clear();
             } else if (planned.resource() instanceof IpResource.UplinkRoute(var to, var table, _)) {
                 var place = "uplink " + to + " table " + table;
@@ -290,7 +303,9 @@ public final class IpDriver implements Driver<IpResource> {
         return new Diff<>(remove, diff.add());
     }
 
-    /** Jumps come last, for they follow from all other rules. */
+    /**
+     * Applies the routing rule changes of one address family and then updates the goto rules, which depend on all other rules.
+     */
     private void rules(List<String> lines, Diff<IpResource> diff, boolean v6) throws IOException {
         var family = v6 ? "-6" : "-4";
         batch(lines, family);
@@ -338,7 +353,7 @@ public final class IpDriver implements Driver<IpResource> {
         var output = commands.attempt(Map.of(), input, command);
         if (output.exit() != 0) {
             throw new IOException(
-                    "%s (of: %s); if something of another owner is in the way, remove it"
+                    ("%s (batch: %s); if a foreign device, address or route" + " conflicts with these commands, remove it")
                             .formatted(
                                     commands.failed(command, output).getMessage(),
                                     String.join(
@@ -347,7 +362,9 @@ public final class IpDriver implements Driver<IpResource> {
         }
     }
 
-    /** A host that forwards IPv6 hears its routers no more, unless told to (accept_ra = 2). */
+    /**
+     * Changes accept_ra from 1 to 2 on all devices, because a host that forwards IPv6 otherwise ignores router advertisements.
+     */
     private void keepRouterAdvertisements() throws IOException {
         var command = List.of("sysctl", "-a", "-r", "^net\\.ipv6\\.conf\\..*\\.accept_ra$");
         var hearing =
@@ -370,7 +387,7 @@ public final class IpDriver implements Driver<IpResource> {
             return Map.of();
         }
         var values = new TreeMap<String, String>();
-        // Exit code and complaints are about names that do not exist (yet): they have no value.
+        // Ignore the exit code and stderr, which only report sysctls that do not exist yet.
         commands.attempt(Map.of(), "", command)
                 .stdout()
                 .lines()

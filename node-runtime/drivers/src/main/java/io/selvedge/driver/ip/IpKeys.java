@@ -11,7 +11,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** From the key of an IP resource back to the resource. */
+/**
+ * Parses the key of an {@link IpResource} back into the resource.
+ */
 final class IpKeys {
     private IpKeys() {}
 
@@ -68,10 +70,10 @@ final class IpKeys {
                     case "route" -> new IpResource.DeviceRoute(Cidr.parse(word[1]), word[3]);
                     case "forwarding" -> new IpResource.Forwarder(word[2]);
                     case "sysctl" -> sysctl(key.substring("sysctl ".length()));
-                    default -> throw new IllegalArgumentException("no IP resource: " + key);
+                    default -> throw new IllegalArgumentException("invalid IP resource key: " + key);
                 };
         if (!resource.key().equals(key)) {
-            throw new IllegalArgumentException("no IP resource: " + key);
+            throw new IllegalArgumentException("invalid IP resource key: " + key);
         }
         return resource;
     }

@@ -21,7 +21,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what {@code ip -j} prints, and keeps what is ours. */
+/**
+ * Parses the JSON output of {@code ip -j} and extracts the resources that Selvedge manages.
+ */
 final class IpListing {
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
     private static final String PATHS = "" + HostConfig.PATH_TABLE;
@@ -30,7 +32,9 @@ final class IpListing {
 
     private IpListing() {}
 
-    /** Whether the kernel has IPv6 at all. */
+    /**
+     * Returns whether the kernel supports IPv6.
+     */
     static boolean isV6Known() {
         return Files.exists(IPV6);
     }
@@ -42,7 +46,9 @@ final class IpListing {
         return JSON.std.listFrom(json).stream().map(IpListing::object).toList();
     }
 
-    /** Our devices that are up, and their addresses, from {@code ip -j -d address show}. */
+    /**
+     * Returns the managed devices that are up and the addresses of all managed devices, from {@code ip -j -d address show}.
+     */
     static Stream<IpResource> devices(List<Map<String, Object>> links) {
         return links.stream()
                 .filter(IpListing::isOurs)
@@ -56,7 +62,9 @@ final class IpListing {
                 });
     }
 
-    /** The bridge of pods, if all its addresses are gateways of prefixes. */
+    /**
+     * Returns the pod bridge, provided that it is up and each of its global addresses is the gateway address of its prefix.
+     */
     static Stream<IpResource.PodBridge> podBridges(List<Map<String, Object>> links) {
         return links.stream()
                 .filter(link -> text(link, "ifalias").equals(IpDriver.PODS_ALIAS) && isUp(link))
@@ -75,7 +83,9 @@ final class IpListing {
                 });
     }
 
-    /** Whether there is a bridge of that name with addresses that we never gave it. */
+    /**
+     * Returns whether a bridge with the planned name belongs to another network: it lacks Selvedge's alias and has an address that is not a planned gateway.
+     */
     static boolean isOfAnother(List<Map<String, Object>> links, IpResource.PodBridge pods) {
         return links.stream()
                 .filter(link -> text(link, "ifname").equals(pods.name()))
@@ -91,7 +101,9 @@ final class IpListing {
         return cidr.gateway().equals(address) ? cidr : null;
     }
 
-    /** The probe's cable, if it is plugged in at both ends, with what was written on it. */
+    /**
+     * Returns the probe pod if both ends of its veth are up. Its pod CIDRs are read from the interface alias.
+     */
     static Stream<IpResource.ProbePod> probePods(List<Map<String, Object>> links) {
         return links.stream()
                 .filter(link ->
@@ -106,22 +118,22 @@ final class IpListing {
     }
 
     /**
-     * A veth as the bridge plugin names them.
-     *
-     * @param namespace the id of that of its other end
-     * @param otherEnd the index that this has there
+     * The host end of a veth pair, named as the CNI bridge plugin names them.
+     * @param namespace the ID of the network namespace that contains the peer device
+     * @param otherEnd the interface index of the peer device in that namespace
      */
     record Cable(String name, long namespace, long otherEnd) {}
 
     /**
-     * Those that are up, and in no bridge; but not one that is routed to, as other plugins make
-     * them.
+     * Returns the veths that are up but not attached to any bridge. Veths with a global address are excluded, because other CNI plugins create such routed veths on purpose.
      */
     static List<Cable> looseCables(List<Map<String, Object>> links) {
         return cables(links.stream().filter(link -> !link.containsKey("master")));
     }
 
-    /** Those in other bridges than this one. */
+    /**
+     * Returns the veths that are attached to a bridge other than the given bridge.
+     */
     static List<Cable> cablesBeside(String bridge, List<Map<String, Object>> links) {
         return cables(
                 links.stream()
@@ -144,7 +156,9 @@ final class IpListing {
                 .toList();
     }
 
-    /** The names of network namespaces by id, from {@code ip -j netns list-id}. */
+    /**
+     * Returns the names of network namespaces keyed by ID, from {@code ip -j netns list-id}.
+     */
     static Map<Long, String> namespaces(List<Map<String, Object>> ids) {
         return ids.stream()
                 .filter(each -> each.containsKey("name"))
@@ -155,7 +169,9 @@ final class IpListing {
                                 (one, _) -> one));
     }
 
-    /** The global addresses of the device with this index. */
+    /**
+     * Returns the global addresses of the device with the given interface index.
+     */
     static Stream<IpAddress> addressesOf(List<Map<String, Object>> links, long index) {
         return links.stream()
                 .filter(link -> number(link, "ifindex") == index)
@@ -163,7 +179,9 @@ final class IpListing {
                 .map(entry -> IpAddress.parse(text(entry, "local")));
     }
 
-    /** All bridges, with their global addresses as {@code 10.42.1.1/24}. */
+    /**
+     * Returns the global addresses of every bridge, such as {@code 10.42.1.1/24}, keyed by bridge name.
+     */
     static Map<String, List<String>> bridges(List<Map<String, Object>> links) {
         return links.stream()
                 .filter(link -> kind(link).equals("bridge"))
@@ -190,7 +208,9 @@ final class IpListing {
                 .filter(entry -> scopes.contains(text(entry, "scope")));
     }
 
-    /** Of the main table, from {@code ip -j -d route show table all proto 83}. */
+    /**
+     * Returns the managed routes in the main table, from {@code ip -j -d route show table all proto 83}.
+     */
     static Stream<IpResource> routes(List<Map<String, Object>> routes) {
         return routes.stream()
                 .filter(route -> text(route, "table").equals("main"))
@@ -208,7 +228,9 @@ final class IpListing {
                 });
     }
 
-    /** From the same. One that has lost its source counts as one to nowhere, and so is replaced. */
+    /**
+     * Returns the managed routes to edge pods, from the same listing as {@link #routes}. A route that has lost its source address is reported as unreachable, so that it is replaced.
+     */
     static Stream<IpResource> edgeRoutes(List<Map<String, Object>> routes) {
         return routes.stream()
                 .filter(route -> text(route, "table").equals("" + HostConfig.EDGE_TABLE))
@@ -218,7 +240,9 @@ final class IpListing {
                                 hop(route)));
     }
 
-    /** From the same. One that has lost its source is none, and so is replaced. */
+    /**
+     * Returns the managed uplink routes, from the same listing as {@link #routes}. A route that has lost its source address is omitted, so that it is replaced.
+     */
     static Stream<IpResource> uplinkRoutes(List<Map<String, Object>> routes) {
         return routes.stream()
                 .filter(route ->
@@ -246,7 +270,9 @@ final class IpListing {
                 : null;
     }
 
-    /** From {@code ip -j -d rule show}, of one family. */
+    /**
+     * Returns the managed routing rules, from {@code ip -j -d rule show} for one address family.
+     */
     static Stream<IpResource> rules(List<Map<String, Object>> rules, boolean v6) {
         return Stream.concat(
                 rules.stream().filter(IpListing::isOurRule).flatMap(rule -> rule(rule, v6)),
@@ -293,7 +319,9 @@ final class IpListing {
                                 IpAddress.parse(from), Integer.parseInt(table), priority));
     }
 
-    /** From {@code ip -j route show table all proto 83}. */
+    /**
+     * Returns the managed path routes and probe routes, from {@code ip -j route show table all proto 83}.
+     */
     static Stream<IpResource> paths(List<Map<String, Object>> routes) {
         return routes.stream()
                 .filter(route -> route.containsKey("dev") && route.containsKey("prefsrc"))
@@ -312,8 +340,8 @@ final class IpListing {
     }
 
     /**
-     * Others' routes that go before ours, being to a part of where those lead, as ip(8) words them;
-     * from {@code ip -j route show table 219}, of one family.
+     * Returns, in ip(8) syntax, the foreign routes that take precedence over a managed route for all or part of its prefix.
+     * @param routes the output of {@code ip -j route show table 219} for one address family
      */
     static List<String> intruders(List<Map<String, Object>> routes, boolean v6) {
         var ours =
@@ -325,7 +353,7 @@ final class IpListing {
         for (var route : routes) {
             var other = Ranked.of(route, v6);
             if (!text(route, "protocol").equals(OWNER) && ours.stream().anyMatch(other::precedes)) {
-                var device = text(route, "dev"); // none of a blackhole, or of several next hops
+                var device = text(route, "dev"); // empty for blackhole and multipath routes
                 others.put(
                         other.to, device.isEmpty() ? "" + other.to : other.to + " dev " + device);
             }
@@ -333,13 +361,17 @@ final class IpListing {
         return List.copyOf(others.values());
     }
 
-    /** A route as the kernel chooses: the longest prefix, and of two that are equal by metric. */
+    /**
+     * The attributes by which the kernel selects a route: the longest prefix wins, and the lower metric breaks a tie.
+     */
     private record Ranked(Cidr to, long metric) {
         static Ranked of(Map<String, Object> route, boolean v6) {
             return new Ranked(cidr(text(route, "dst"), null, v6), number(route, "metric"));
         }
 
-        /** Whether it takes packets away from another one. */
+        /**
+         * Returns whether this route takes precedence over another route for some of that route's destinations.
+         */
         boolean precedes(Ranked other) {
             return other.to.contains(to) && (!other.to.equals(to) || metric < other.metric);
         }
@@ -362,7 +394,9 @@ final class IpListing {
         return list(link, "flags").contains(flag);
     }
 
-    /** Whether a cable that works is in a bridge that forwards nothing of it. */
+    /**
+     * Returns whether a link is up but its bridge port is disabled, so that the bridge forwards none of its traffic.
+     */
     static boolean isDisabledPort(Map<String, Object> link) {
         return text(link, "operstate").equals("UP")
                 && link.get("linkinfo") instanceof Map<?, ?> info
@@ -392,7 +426,9 @@ final class IpListing {
                 : Stream.of();
     }
 
-    /** ip(8) leaves the length away for a single address and says "default" for everything. */
+    /**
+     * Parses a prefix as printed by ip(8), which omits the length of a single address and prints "default" for the default route.
+     */
     static Cidr cidr(String text, @Nullable Object length, boolean v6) {
         if (text.equals("default")) {
             return Cidr.parse(v6 ? "::/0" : "0.0.0.0/0");
@@ -422,7 +458,7 @@ final class IpListing {
         return object.get(name) instanceof List<?> list ? list : List.of();
     }
 
-    @SuppressWarnings("unchecked") // the names of a JSON object are always text
+    @SuppressWarnings("unchecked") // the keys of a JSON object are always strings
     private static Map<String, Object> object(Object json) {
         return (Map<String, Object>) json;
     }

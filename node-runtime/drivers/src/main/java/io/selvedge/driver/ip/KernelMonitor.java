@@ -28,36 +28,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells when anybody took something of ours from the kernel: a device, an address, a route, a rule,
- * an element of the filter; or stopped a device from forwarding, or has a route among ours. By what
- * the kernel says over netlink to ip-monitor(8) and an {@link NftEvent}, of which what this node
- * adds is the most, and no news. Changes that come together are told once, and no more than one a
- * second: whoever is told looks at everything anyway. Where one of the two cannot run, it tells
- * every few seconds, whatever happened.
+ * Watches kernel netlink events and notifies listeners when Selvedge's network state may have drifted: a managed device, address, route, rule or nftables element was removed, forwarding was disabled on a device, or a foreign route appeared in the path routing table.
+ * <p>Events come from ip-monitor(8) and from nftables ({@link NftEvent}). Most events are additions made by this node and are ignored. Notifications are debounced to at most one per second, because listeners resync everything anyway. While either event source is unavailable, listeners are notified every 5 seconds.
  */
 public final class KernelMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KernelMonitor.class);
 
-    /** Long enough for what one command changes, also when several are run in a row. */
+    /**
+     * The delay before listeners are notified, which merges the events of several consecutive commands into one notification.
+     */
     private static final Duration SETTLING = Duration.ofMillis(100);
 
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
-    /** Between two looks while nobody tells. */
+    /**
+     * The interval between notifications while an event source is unavailable.
+     */
     private static final Duration BLIND = Duration.ofSeconds(5);
 
-    /** What ends sooner is not started again for as long. */
+    /**
+     * The minimum healthy run time of an event source. A source that exits sooner is restarted only after the same amount of time.
+     */
     private static final Duration LIVES = Duration.ofMinutes(2);
 
-    /** The filter's table; our others have names that begin so. */
+    /**
+     * The name of the packet filter's nftables table, which is also the name prefix of Selvedge's other tables.
+     */
     private static final String FILTER = "selvedge";
 
-    /** A rule of routing that somebody else adds, which may lead our packets away. */
+    /**
+     * Matches the {@code ip monitor} line for a new foreign routing rule, which could divert fabric traffic.
+     */
     static final Pattern FOREIGN_WAY =
             Pattern.compile(
                     "\\d+:\t(?:not )?from (?!.* proto %d\\b).*".formatted(IpBatch.PROTOCOL));
 
-    /** A route or a rule of the table that is the group. */
+    /**
+     * Matches the {@code ip monitor} line for a deleted route or routing rule. Group 1 is the routing table number.
+     */
     static final Pattern LOSS = Pattern.compile("Deleted .* (?:table|lookup) (\\d+)\\b.*");
 
     private static final List<String> IP =
@@ -78,9 +86,8 @@ public final class KernelMonitor implements AutoCloseable {
     private final Throttle foreignPace = foreignRuleThrottle();
 
     /**
-     * Listens from now on; to nftables in the network namespace of the caller.
-     *
-     * @param devices the names of ours
+     * Starts monitoring. Events of nftables are read in the network namespace of the calling thread.
+     * @param devices the names of the managed network devices
      */
     public KernelMonitor(Commands commands, Set<String> devices) {
         this.commands = commands;
@@ -97,7 +104,9 @@ public final class KernelMonitor implements AutoCloseable {
         return new Throttle(new Rate(1, 120, 11), new Rate(1, 5, 1));
     }
 
-    /** Lines of {@code ip -o monitor} that say so. */
+    /**
+     * Returns a pattern for the lines of {@code ip -o monitor} that indicate drift of managed devices, addresses, routes or rules.
+     */
     static Pattern ours(Set<String> devices) {
         var names =
                 Stream.concat(devices.stream(), Stream.of(ProbeNamespace.CABLE))
@@ -118,49 +127,51 @@ public final class KernelMonitor implements AutoCloseable {
                         .formatted(names, IpBatch.PROTOCOL, HostConfig.PATH_TABLE));
     }
 
-    /** Runs the listener, in a thread of the monitor's, after changes. */
+    /**
+     * Registers a listener that runs on a monitor thread when managed kernel state may have drifted.
+     */
     public void onChange(Runnable listener) {
         listeners.add(listener);
     }
 
     /**
-     * Runs the listener, likewise, when somebody else's firewall got or lost a rule or a chain, or
-     * their routing got a rule: late on a host where that happens all the time.
+     * Registers a listener that runs on a monitor thread when a foreign firewall rule or chain is added or removed, or a foreign routing rule is added. Notifications are throttled on hosts where such changes are frequent.
      */
     public void onForeignRule(Runnable listener) {
         foreignListeners.add(listener);
     }
 
-    /** Runs the listener, likewise, when a quota of the table with this name is used up. */
+    /**
+     * Registers a listener that runs on a monitor thread when a quota in the named nftables table is depleted.
+     */
     public void onUsedUp(String table, Runnable listener) {
         quotas.put(table, listener);
     }
 
     /**
-     * Tells the listener, at once and each time, the netlink port of who changes a table; 0 when
-     * somebody may have.
+     * Registers a listener that is called immediately for every change to the named nftables table. The listener receives the netlink port ID of the process that made the change, or 0 if events may have been missed.
      */
     public void onTouch(String table, IntConsumer listener) {
         touched.put(table, listener);
     }
 
     /**
-     * Runs the listener, at once and each time, when a routing table may have lost a route or its
-     * rule.
+     * Registers a listener that runs immediately whenever a routing table may have lost a route or its routing rule.
      */
     public void onLoss(int table, Runnable listener) {
         losses.put(Integer.toString(table), listener);
     }
 
     /**
-     * Sees to it that no program of its own is silent because it was stopped; to be called now and
-     * then.
+     * Kills any monitor child process that a signal has suspended, so that it is restarted. Call this periodically.
      */
     public void look() {
         running.forEach(ChildProcess::endIfStopped);
     }
 
-    /** Grows whenever devices, addresses or routes of this host may have become others. */
+    /**
+     * Returns a counter that increases whenever the devices, addresses or routes of this host may have changed.
+     */
     public long changes() {
         return changes.get();
     }
@@ -189,7 +200,9 @@ public final class KernelMonitor implements AutoCloseable {
         running.forEach(ChildProcess::close);
     }
 
-    /** Tells of the kernel until that cannot be heard any more. */
+    /**
+     * A source of kernel events, which dispatches events until it fails or exits.
+     */
     private interface Listening {
         void run() throws IOException;
     }
@@ -206,11 +219,11 @@ public final class KernelMonitor implements AutoCloseable {
                 try {
                     listening.run();
                 } catch (IOException broken) {
-                    LOG.warn("the kernel is not heard: {}", broken.getMessage());
+                    LOG.warn("failed to monitor kernel network events: {}", broken.getMessage());
                 }
                 if (System.nanoTime() - started < LIVES.toNanos() && !closed) {
                     rested = System.nanoTime() + LIVES.toNanos();
-                    LOG.warn("{} ended at once; until it runs, all is looked at every 5 s", name);
+                    LOG.warn("{} exited shortly after starting; resyncing every 5 s until it" + " runs again", name);
                 }
             }
             tell();
@@ -220,7 +233,9 @@ public final class KernelMonitor implements AutoCloseable {
         }
     }
 
-    /** What changed while nobody listened is unknown, so it begins by telling. */
+    /**
+     * Reads events from {@code ip monitor}. Notifies the listeners first, because changes may have been missed before the program started.
+     */
     private void listenToIp(Predicate<String> ours) throws IOException {
         try (var started = ChildProcess.start(commands, IP)) {
             running.add(started);
@@ -238,7 +253,9 @@ public final class KernelMonitor implements AutoCloseable {
         }
     }
 
-    /** After it was closed, until the kernel's next word. */
+    /**
+     * Reads nftables events from netlink. After the monitor is closed, this method returns when the next event arrives.
+     */
     private void listenToNft() throws IOException {
         try (var socket = new Netlink(Netlink.NFTABLES)) {
             tellSoon();
@@ -282,7 +299,7 @@ public final class KernelMonitor implements AutoCloseable {
 
     private static void later(long nanos, Runnable news) {
         Thread.ofVirtual()
-                .name("kernel-news")
+                .name("kernel-events")
                 .start(() -> {
                     LockSupport.parkNanos(nanos);
                     news.run();

@@ -9,31 +9,43 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of nftables, as far as its netlink message says what was done to which table
- * (linux/netfilter/nf_tables.h). Not by {@code nft monitor}: that keeps the tables of all owners in
- * memory, and Debian 12's crashes.
- *
- * @param table its name, without the family
- * @param sender the netlink port of who did it
+ * A change to an nftables table, decoded from a netlink notification (linux/netfilter/nf_tables.h).
+ * <p>{@code nft monitor} is not used because it caches all tables of the host in memory, and the version in Debian 12 crashes.
+ * @param table the table name, without the family
+ * @param sender the netlink port ID of the process that made the change
  */
 record NftEvent(Kind kind, String table, int sender) {
-    /** The attribute that names the table, in messages of all kinds. */
+    /**
+     * The netlink attribute that contains the table name in every nftables message type.
+     */
     private static final int TABLE = 1;
 
     enum Kind {
-        /** A table, chain or rule is new, or another than it was. */
+        /**
+         * A table, chain or rule was added or changed.
+         */
         RULED,
-        /** A set is new, or elements of one. */
+        /**
+         * A set or set elements were added.
+         */
         FILLED,
-        /** A table, chain or rule is gone. */
+        /**
+         * A table, chain or rule was deleted.
+         */
         UNRULED,
-        /** A set is gone, elements of one, or an object. */
+        /**
+         * A set, set elements or a stateful object were deleted.
+         */
         REMOVED,
-        /** The kernel says by itself that a quota is used up. */
+        /**
+         * The kernel reported that a quota is depleted.
+         */
         USED_UP
     }
 
-    /** Those of a datagram that are of these kinds; a message that is cut off ends it. */
+    /**
+     * Decodes the events in a netlink datagram. Skips messages of other types, and stops at a truncated message.
+     */
     static List<NftEvent> read(ByteBuffer datagram) {
         var events = new ArrayList<NftEvent>();
         for (var message : NetlinkMessage.all(datagram)) {
@@ -50,7 +62,8 @@ record NftEvent(Kind kind, String table, int sender) {
             case 0, 3, 6 -> Kind.RULED; // NFT_MSG_NEWTABLE, NEWCHAIN, NEWRULE
             case 9, 12 -> Kind.FILLED; // NEWSET, NEWSETELEM
             case 2, 5, 8, 26, 27, 28 -> Kind.UNRULED; // DEL and DESTROY of a table, chain or rule
-            case 11, 14, 20, 29, 30, 31 -> Kind.REMOVED; // the same of a set, elements, an object
+            case 11, 14, 20, 29, 30, 31 -> Kind.REMOVED; // DEL and DESTROY of a set, set elements
+                                                         // or an object
             case 18 -> sender == 0 ? Kind.USED_UP : null; // NEWOBJ
             default -> null;
         };

@@ -15,9 +15,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * The routes of the paths that carry now, and of those that are probed, in tables of their own,
- * through ip(8). Kept apart from the rest of the IP stack because paths change when probes say so,
- * not when plans do.
+ * Reconciles the routes of healthy paths and of health probes, each in a dedicated routing table, through ip(8). It is separate from {@link IpDriver} because these routes change with probe results rather than with the plan.
  */
 public final class PathRouteDriver implements Driver<IpResource> {
     private final Commands commands;
@@ -41,7 +39,9 @@ public final class PathRouteDriver implements Driver<IpResource> {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** A route that another one to the same prefix replaces is not removed besides. */
+    /**
+     * Applies a diff of routes. A route that is replaced by another route to the same prefix is not deleted separately.
+     */
     @Override
     public void apply(Diff<IpResource> diff) throws IOException {
         var replaced = new HashSet<String>();

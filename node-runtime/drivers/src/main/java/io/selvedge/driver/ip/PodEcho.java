@@ -11,16 +11,17 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Asks an address by fping(8), as a pod of this node would. */
+/**
+ * Pings an address with fping(8) from the probe pod, so that the packets take the same path as pod traffic.
+ */
 public record PodEcho(Commands host, ProbeNamespace probe) {
     private static final int EXIT_MAX = 2;
     private static final Pattern TIME = Pattern.compile("-|\\d+(?:\\.\\d+)?");
 
     /**
-     * Sends echo requests, five a second, and waits for the answers.
-     *
-     * @param source the fabric address of a node without pods; null where pods ask
-     * @return what each took, in milliseconds; negative for one that nobody answered
+     * Sends five ICMP echo requests per second and waits for the replies.
+     * @param source the fabric address to send from on a node without pods, or null to send from the probe pod
+     * @return the round-trip time of each request in milliseconds, which is negative if there was no reply
      */
     public List<Double> send(@Nullable IpAddress source, IpAddress to, int count)
             throws IOException {

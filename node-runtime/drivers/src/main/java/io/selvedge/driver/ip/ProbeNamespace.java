@@ -13,15 +13,16 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * Where the probe pod of a node lives: a named network namespace, as the runtime's pods have,
- * joined to the CNI bridge by a cable. What it was made for is written on the cable last, so that
- * one half made is made again.
+ * Manages the network namespace of a node's probe pod, from which health probes are sent. Like the namespace of a real pod, it is named and connected to the CNI bridge by a veth pair.
+ * <p>The pod CIDRs are written to the veth's alias as the last step, so a partially created namespace is detected and recreated.
  */
 public record ProbeNamespace(Commands commands, String name) {
     static final String ALIAS = "selvedge-probe:";
     static final String CABLE = "selvedge-probe";
 
-    /** Runs commands in it, as a process of a pod would. */
+    /**
+     * Returns a command runner that runs programs inside the probe pod's network namespace.
+     */
     public Commands inside() {
         var prefix = new ArrayList<>(commands.prefix());
         prefix.addAll(List.of("nsenter", "--net=/run/netns/" + name));
@@ -29,8 +30,7 @@ public record ProbeNamespace(Commands commands, String name) {
     }
 
     /**
-     * Whether it has its routes still, and so its addresses: of its inside the kernel tells
-     * nothing.
+     * Returns whether the probe pod still has its routes, and therefore its addresses. This must be polled, because the host receives no kernel events from inside the namespace.
      */
     boolean isWhole(ProbePod pod) throws IOException {
         var listed =
@@ -62,14 +62,16 @@ public record ProbeNamespace(Commands commands, String name) {
             lines.add(
                     "address add %s/%d dev eth0%s"
                             .formatted(address, cidr.length(), cidr.isV6() ? " nodad" : ""));
-            lines.add("route replace default via " + cidr.gateway()); // the first of a family stays
+            lines.add("route replace default via " + cidr.gateway()); // the first CIDR of each family wins
         }
         batch(List.of("ip", "-n", name, "-batch", "-"), lines.toArray(String[]::new));
         var cidrs = pod.podCidrs().stream().map(Objects::toString).collect(Collectors.joining(","));
         batch(List.of("ip", "-batch", "-"), "link set dev " + CABLE + " alias " + ALIAS + cidrs);
     }
 
-    /** Neither need be there. */
+    /**
+     * Deletes the probe pod's veth and network namespace, if they exist.
+     */
     public void remove() throws IOException {
         commands.attempt(Map.of(), "", List.of("ip", "link", "del", "dev", CABLE));
         commands.attempt(Map.of(), "", List.of("ip", "netns", "del", name));

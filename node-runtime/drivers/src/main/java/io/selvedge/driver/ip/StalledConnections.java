@@ -9,22 +9,24 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * This machine's TCP connections to one port that have sent in vain for seconds. Each time TCP
- * waits twice as long to try again, up to two minutes (RFC 6298), also when the way is back; and
- * Java has no option against that.
+ * Aborts this host's TCP connections to one port that have been retransmitting for several seconds.
+ * <p>TCP doubles its retransmission timeout up to two minutes (RFC 6298), so a connection can stay stalled long after the path has recovered. Java has no socket option to prevent this.
  */
 public record StalledConnections(Commands commands, int port) {
-    /** After so many tries the next is more than three seconds away. */
+    /**
+     * The number of retransmissions after which the next attempt is more than three seconds away.
+     */
     private static final int TRIES = 4;
 
-    /** The own port, the other's address and the tries, in a line of ss(8). */
+    /**
+     * Matches a line of ss(8) output. The groups are the local port, the remote address and the retransmission count.
+     */
     private static final Pattern LINE =
             Pattern.compile(
                     ":(\\d+) +\\[?(?:::ffff:)?([0-9a-f.:]+?)]?:\\d+ +timer:\\(on,[^,]*,(\\d+)\\)");
 
     /**
-     * Aborts those to these addresses, so that whoever has them connects anew. A kernel without
-     * CONFIG_INET_DIAG_DESTROY leaves them to their time.
+     * Aborts the stalled connections to the given addresses, so that their owners reconnect. On a kernel without CONFIG_INET_DIAG_DESTROY, the connections are left to time out.
      */
     public void end(Set<IpAddress> peers) throws IOException {
         var all = commands.run("", "ss", "-HtnoO", "state", "established", "dport = :" + port);

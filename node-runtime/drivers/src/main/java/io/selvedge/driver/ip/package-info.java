@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The kernel's IP stack by iproute2 and sysctl: {@link io.selvedge.driver.ip.IpDriver}. Ours are
- * routes and rules of protocol 83 and devices with our alias. Knows nothing of tunnels.
+ * Configures the kernel's IP stack through iproute2 and sysctl; see {@link io.selvedge.driver.ip.IpDriver}. Selvedge manages only routes and rules with protocol number 83 and devices with its alias. This package does not manage tunnels.
  */
 @NullMarked
 package io.selvedge.driver.ip;

@@ -15,14 +15,18 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** What {@code list-sas} streams, read as associations. */
+/**
+ * Parses the events streamed by the VICI command {@code list-sas} into IKE SAs.
+ */
 final class AssociationReader {
     private static final Set<String> INSTALLED = Set.of("INSTALLED", "UPDATING", "REKEYING");
     private static final IpAddress UNKNOWN = IpAddress.parse("0.0.0.0");
 
     private AssociationReader() {}
 
-    /** All associations of one event; charon sends one each. */
+    /**
+     * Returns the IKE SAs in one event. Charon sends one event per IKE SA.
+     */
     static List<IkeSa> read(Message event) {
         var associations = new ArrayList<IkeSa>();
         event.sections().forEach((name, sa) -> associations.add(association(name, sa)));
@@ -51,7 +55,9 @@ final class AssociationReader {
         };
     }
 
-    /** Charon writes {@code %any} where it doesn't know yet. */
+    /**
+     * Parses an address. Charon reports {@code %any} for an address that it does not know yet, which is mapped to 0.0.0.0.
+     */
     private static IpAddress address(String text) {
         return text.isEmpty() || text.startsWith("%") ? UNKNOWN : IpAddress.parse(text);
     }
@@ -74,7 +80,9 @@ final class AssociationReader {
         return children;
     }
 
-    /** Whether any child carries something else than a connection is for. */
+    /**
+     * Returns whether an IKE SA has a CHILD_SA, other than the transit CHILD_SA, whose traffic selectors do not match the connection.
+     */
     static boolean hasOtherChild(Message sa, IpsecResource.Connection connection) {
         return sa.section("child-sas").sections().values().stream()
                 .filter(child ->
@@ -85,7 +93,9 @@ final class AssociationReader {
                                 cidrs(child.texts("local-ts")), cidrs(child.texts("remote-ts"))));
     }
 
-    /** Empty when there is a range or a port among them: no child of ours has such. */
+    /**
+     * Parses traffic selectors as prefixes. Returns an empty set if any selector has an address range or a port, which managed CHILD_SAs never have.
+     */
     private static SortedSet<Cidr> cidrs(List<String> texts) {
         try {
             return texts.stream().map(Cidr::parse).collect(Collectors.toCollection(TreeSet::new));

@@ -19,19 +19,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The IKE daemon as its own process, that outlives this one: started when it isn't there, adopted
- * when it is. One object for a directory; blocking.
+ * Supervises one strongSwan IKE daemon (charon), which runs as a separate process and outlives the JVM. Adopts a daemon that is already running, and starts a daemon otherwise. Use one instance per daemon directory. The methods block.
  */
 public final class Charon {
     private static final Logger LOG = LoggerFactory.getLogger(Charon.class);
 
-    /** With a daemon that may hang, and has mostly let a call time out before. */
+    /**
+     * The timeout for checking whether the daemon responds. It is short because an earlier call has usually timed out already.
+     */
     private static final Duration PATIENCE = Duration.ofMillis(1_500);
 
-    /** For one that is asked to end. */
+    /**
+     * The time that the daemon gets to exit after SIGTERM before it is killed.
+     */
     private static final Duration FAREWELL = Duration.ofMillis(500);
 
-    /** How long a daemon may be silent that works, or waits for a processor. */
+    /**
+     * The maximum time that the daemon may be unresponsive while it is using or waiting for CPU, before it is restarted.
+     */
     private static final Duration BUSY_MAX = Duration.ofSeconds(30);
 
     private static final int CONFIGURATION_MAX = 64 * 1024;
@@ -49,15 +54,21 @@ public final class Charon {
     private boolean removed;
     private volatile long silentSince;
 
-    /** How many have hung; and how many of {@link #before}, when this one was last examined. */
+    /**
+     * The number of times this daemon has hung. The next field is the count of {@link #before} at the last health check.
+     */
     private final AtomicInteger hung = new AtomicInteger();
 
     private volatile int hungBefore;
 
-    /** Whether one has served, so that another one is a replacement. */
+    /**
+     * Whether a daemon has been running, in which case the next start is reported as a restart.
+     */
     private volatile boolean served;
 
-    /** Whether the daemon that was seen last has its device still. */
+    /**
+     * Checks whether the most recently seen daemon process still has its tunnel device.
+     */
     private volatile BooleanSupplier whole = () -> false;
 
     public Charon(CharonSettings settings, Esp wanted) {
@@ -65,9 +76,9 @@ public final class Charon {
     }
 
     /**
-     * @param before of two daemons the one that starts first: the tunnel devices are numbered as
-     *     they come
-     * @param healed told why a daemon is replaced, or what was put back; on any thread
+     * Creates a supervisor without starting the daemon.
+     * @param before the daemon that must start first, or null; the order matters because tunnel devices are numbered in order of creation
+     * @param healed receives, on any thread, a message about each daemon restart or routing repair
      */
     public Charon(
             CharonSettings settings, Esp wanted, @Nullable Charon before, Consumer<String> healed) {
@@ -88,7 +99,9 @@ public final class Charon {
         return settings;
     }
 
-    /** Where the daemon encrypts that was started last; where it is wanted, before any was. */
+    /**
+     * Returns the ESP backend of the most recently started daemon, or the configured backend if no daemon has been started.
+     */
     public Esp esp() {
         try {
             return BoundedFile.text(settings.configuration(), CONFIGURATION_MAX)
@@ -112,7 +125,9 @@ public final class Charon {
         return settings.socket();
     }
 
-    /** Its process, when it runs: the one that was started with our configuration. */
+    /**
+     * Returns the daemon's process, or null if no process that was started with this configuration file is running.
+     */
     public @Nullable ProcessHandle process() {
         try {
             long pid = Long.parseLong(Files.readString(settings.pid()).strip());
@@ -127,18 +142,16 @@ public final class Charon {
     }
 
     /**
-     * Returns once a daemon answers that has its device and its ports; starts one unless there is.
-     * One that hangs, or has lost its device, carries no packet and is ended before.
-     *
-     * @return whether it had to be started, and so holds nothing of ours
+     * Ensures that a responsive daemon is running with its tunnel device and UDP ports, starting one if necessary. A daemon that hangs or has lost its device cannot forward packets, so it is killed first.
+     * @return true if a new daemon was started, which has no keys or connections loaded
      */
     public synchronized boolean ensureRunning() throws IOException {
         if (removed) {
-            throw new IOException("the IKE daemon is planned no more");
+            throw new IOException("the IKE daemon was removed because it is no longer in the node's plan");
         }
         var inTheWay = examineBefore();
         if (inTheWay != null && !isWhole()) {
-            throw inTheWay; // It would be ended, and none could follow it.
+            throw inTheWay; // Do not kill this daemon while a replacement cannot be started.
         }
         var running = process();
         if (running == null ? start.answers() : isWell(running)) {
@@ -152,7 +165,7 @@ public final class Charon {
             throw refusal;
         }
         if (running == null && served) {
-            replaced("the IKE daemon has ended");
+            replaced("the IKE daemon exited");
         }
         try {
             start.requireBinary();
@@ -176,8 +189,7 @@ public final class Charon {
     }
 
     /**
-     * Why the daemon before it does not run, which keeps this one from starting, and from nothing
-     * else.
+     * Ensures that the daemon that must start first is running, and returns the error if it is not. Such an error only prevents this daemon from starting.
      */
     private @Nullable IOException examineBefore() {
         if (before != null) {
@@ -192,7 +204,9 @@ public final class Charon {
         return null;
     }
 
-    /** Notes how many packets its children have counted, in and out. */
+    /**
+     * Records the total number of inbound and outbound packets of the daemon's CHILD_SAs, which determines its CPU scheduling policy.
+     */
     void carried(long packets) {
         try {
             batching.count(
@@ -200,11 +214,13 @@ public final class Charon {
                     System.nanoTime() / 1_000_000,
                     () -> esp() == Esp.USERSPACE ? process() : null);
         } catch (IOException noProgram) {
-            LOG.atInfo().log("packets are not batched: {}", noProgram.getMessage());
+            LOG.atInfo().log("failed to change the scheduling policy of the IKE daemon: {}", noProgram.getMessage());
         }
     }
 
-    /** It was heard of by whoever keeps a connection to it. */
+    /**
+     * Records that the daemon has responded on a VICI connection.
+     */
     void answered() {
         silentSince = 0;
         served = true;
@@ -212,15 +228,19 @@ public final class Charon {
 
     private void replaced(String why) {
         served = false;
-        healed.accept(why + "; another one takes its place");
+        healed.accept(why + "; restarting it");
     }
 
-    /** Whether to examine it before it is called: what hung the other daemon may have hung both. */
+    /**
+     * Returns whether the daemon needs a health check before it is called: it has lost its device, or the daemon that starts before it has hung, possibly for a reason that affects both.
+     */
     boolean isSuspect() {
         return !isWhole() || (before != null && before.hung.get() != hungBefore);
     }
 
-    /** Whether the daemon that runs has its device still; cheap, for it is asked every second. */
+    /**
+     * Returns whether the running daemon still has its tunnel device and uses the configured ESP backend. The result is cheap to recompute, because it is needed every second.
+     */
     private boolean isWhole() {
         if (whole.getAsBoolean()) {
             return true;
@@ -247,7 +267,9 @@ public final class Charon {
         }
     }
 
-    /** Ends it when it is not. */
+    /**
+     * Returns true if the daemon is healthy. Otherwise kills the daemon and returns false.
+     */
     private boolean isWell(ProcessHandle running) throws IOException {
         if (!isWhole()) {
             if (wanted == Esp.KERNEL && esp() == Esp.USERSPACE) {
@@ -257,7 +279,8 @@ public final class Charon {
                     throw noKernel(cannot);
                 }
             }
-            // It tells its peers as it goes, who else take seconds to find that out.
+            // On SIGTERM the daemon notifies its peers, which would otherwise need seconds to
+            // detect that it is gone.
             running.destroy();
             running.onExit()
                     .completeOnTimeout(running, FAREWELL.toMillis(), TimeUnit.MILLISECONDS)
@@ -265,8 +288,8 @@ public final class Charon {
             end(
                     running,
                     wanted == Esp.AUTO || wanted == esp()
-                            ? "has lost its device " + settings.device()
-                            : "does not encrypt where ipsec.backend says");
+                            ? "lost its tunnel device " + settings.device()
+                            : "uses a different ESP backend than ipsec.backend specifies");
             return false;
         }
         var process = new DaemonProcess(running.pid());
@@ -282,27 +305,25 @@ public final class Charon {
         boolean busy = running.isAlive() && process.pulse().isAliveSince(pulse);
         if (busy && now - silentSince < BUSY_MAX.toNanos()) {
             throw new IOException(
-                    "the IKE daemon, process %d, works but does not answer; is the machine"
-                                    .formatted(running.pid())
-                            + " overloaded?");
+                    ("the IKE daemon (pid %d) is running but does not respond; check" + " whether the host is").formatted(running.pid()) + " overloaded");
         }
         hung.incrementAndGet();
-        end(running, "has stopped answering");
+        end(running, "stopped responding");
         return false;
     }
 
     private void end(ProcessHandle running, String why) {
         LOG.atWarn()
                 .addKeyValue("pid", running.pid())
-                .log("the IKE daemon {}; another one takes its place", why);
-        replaced("the IKE daemon, process %d, %s".formatted(running.pid(), why));
+                .log("the IKE daemon {}; restarting it", why);
+        replaced("the IKE daemon (pid %d) %s".formatted(running.pid(), why));
         silentSince = 0;
         running.destroyForcibly();
         running.onExit().completeOnTimeout(running, 5, TimeUnit.SECONDS).join();
     }
 
     /**
-     * Clears away what the daemon before left in the kernel, and finds where the next one encrypts.
+     * Removes the kernel state left by the previous daemon and selects the ESP backend for the next daemon.
      */
     private Esp prepare() throws IOException {
         if (wanted == Esp.KERNEL || (wanted == Esp.AUTO && esp() != Esp.USERSPACE)) {
@@ -313,7 +334,7 @@ public final class Charon {
                 if (wanted == Esp.KERNEL) {
                     throw noKernel(cannot);
                 }
-                LOG.atInfo().log("ESP is in userspace, for {}", cannot.getMessage());
+                LOG.atInfo().log("using userspace ESP because kernel ESP is unavailable: {}", cannot.getMessage());
             }
         } else if (esp() == Esp.KERNEL) {
             xfrm.remove();
@@ -325,39 +346,37 @@ public final class Charon {
 
     private static IOException noKernel(IOException why) {
         return new IOException(
-                "ipsec.backend = kernel, but %s: load the modules xfrm_interface, esp4 and esp6, or write auto"
+                ("ipsec.backend is set to kernel, but kernel ESP is unavailable" + " (%s); load the modules xfrm_interface, esp4 and esp6, or set" + " ipsec.backend = auto")
                         .formatted(why.getMessage()),
                 why);
     }
 
     /**
-     * Ends one whose tunnels somebody took from the kernel: it would hold them for ever. Runs a
-     * program.
+     * Kills the daemon if its XFRM states or policies were flushed from the kernel, because the daemon would never notice the loss. Runs an external command.
      */
     synchronized void requireStates() throws IOException {
         var running = esp() == Esp.KERNEL ? process() : null;
         if (running != null && !xfrm.isIntact()) {
-            end(running, "has lost its states or policies to 'ip xfrm flush', or the like");
+            end(running, "lost its XFRM states or policies, for example because of 'ip xfrm flush'");
         }
     }
 
     private void requireDevice() throws IOException {
         if (!isWhole()) {
             throw new IOException(
-                    "the IKE daemon did not get the device %s, which another program holds: end that,"
-                                    .formatted(settings.device())
-                            + " or 'ip link delete' it");
+                    ("the IKE daemon failed to acquire device %s because another" + " program is using it; stop that program,").formatted(settings.device()) + " or remove the device with 'ip link delete'");
         }
     }
 
-    /** Whether one was started, and not removed since. */
+    /**
+     * Returns whether a daemon has been started in this directory and not removed since.
+     */
     public boolean isInstalled() {
         return Files.exists(settings.configuration());
     }
 
     /**
-     * Stops it, and takes what it has left from the machine, but for its log. Nobody starts it
-     * until {@link #allow}.
+     * Stops the daemon and removes its kernel state and configuration, but not its log. The daemon cannot be started again until {@link #allow} is called.
      */
     public synchronized void remove() throws IOException {
         removed = true;
@@ -369,7 +388,9 @@ public final class Charon {
         }
     }
 
-    /** It may start again, and those before it. */
+    /**
+     * Allows this daemon, and the daemons that must start before it, to be started again after {@link #remove}.
+     */
     synchronized void allow() {
         removed = false;
         if (before != null) {
@@ -377,7 +398,9 @@ public final class Charon {
         }
     }
 
-    /** Ends the daemon and with it all tunnels: for uninstalling and for laboratories. */
+    /**
+     * Stops the daemon, which tears down all its tunnels. Used for uninstalling and in lab environments.
+     */
     public void stop() throws IOException {
         var process = process();
         if (process != null) {

@@ -21,9 +21,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Tunnels by one strongSwan daemon, behind a device of its own. Adopts the daemon that runs, and
- * starts it when there is none; closing this leaves the daemon and its tunnels alone. Safe for many
- * threads, which take turns.
+ * An {@link IpsecBackend} for one strongSwan daemon with its own tunnel device. Adopts a running daemon or starts a new one. Closing this object leaves the daemon and its tunnels running. Thread-safe; calls to the daemon are serialized.
  */
 public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
@@ -36,7 +34,9 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> returnListeners = new CopyOnWriteArrayList<>();
 
-    /** By the daemon's id, what it can hold of ours; by our word, the id. */
+    /**
+     * This node's IKE keys by strongSwan key ID. The next field maps resource keys to those IDs.
+     */
     private final TreeMap<String, OwnIkeKey> keysById = new TreeMap<>();
 
     private final TreeMap<String, String> idsByKey = new TreeMap<>();
@@ -95,7 +95,9 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         return observed;
     }
 
-    /** Asks on the connection that is kept; only when that fails is the process looked at. */
+    /**
+     * Ensures that the daemon responds. Tries the existing VICI connection first, and inspects the process only if that fails or a health check is due.
+     */
     private void ready() throws IOException {
         if (charon.isSuspect()) {
             charon.ensureRunning();
@@ -109,8 +111,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     /**
-     * Keys first, then connections, then what goes. What the daemon refuses doesn't keep the rest
-     * from being done. Removing a connection ends none of its associations.
+     * Loads keys, then loads connections, and then applies removals. A change that the daemon rejects does not block the remaining changes. Removing a connection does not delete its SAs.
      */
     @Override
     public void apply(Diff<IpsecResource> diff) throws IOException {
@@ -134,7 +135,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         }
         if (!refused.isEmpty()) {
             throw new IOException(
-                    "the IKE daemon refused %d of %d changes: %s"
+                    "the IKE daemon rejected %d of %d changes: %s"
                             .formatted(refused.size(), diff.size(), String.join("; ", refused)));
         }
     }
@@ -162,7 +163,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         String id = idsByKey.get(key.key());
         var own = id == null ? null : keysById.get(id);
         if (own == null) {
-            throw new ViciRefusal("load-key", "this node holds no such private key; enrol it anew");
+            throw new ViciRefusal("load-key", "this node does not have the matching private key; enroll the node again");
         }
         var request =
                 Message.builder()
@@ -173,7 +174,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         if (!loaded.equals(id)) {
             vici.call("unload-key", Message.builder().put("id", loaded).build());
             throw new ViciRefusal(
-                    "load-key", "ike.key is not the private half of " + own.publicKey());
+                    "load-key", "the private key in ike.key does not match the public key " + own.publicKey());
         }
     }
 
@@ -185,7 +186,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         }
         String id = idsByKey.get(key);
         if (id == null) {
-            throw new ViciRefusal("unload-key", "not a key of this node");
+            throw new ViciRefusal("unload-key", "the key does not belong to this node");
         }
         vici.call("unload-key", Message.builder().put("id", id).build());
     }
@@ -207,7 +208,8 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
             if (charon.process() != null) {
                 throw away;
             }
-            // Without a process there is no association; why none starts, observe() tells.
+            // Without a daemon process there are no SAs. observe() reports why the daemon fails to
+            // start.
         }
         return associations;
     }
@@ -227,8 +229,7 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
     }
 
     /**
-     * Does nothing while an attempt is on its way or the child stands. A child that the peer
-     * narrowed is ended first: the daemon would take it for the one that is asked for.
+     * Initiates the main CHILD_SA of a connection, unless an attempt is in progress or the CHILD_SA is established. An IKE SA whose traffic selectors the peer has narrowed is deleted first, because the daemon would mistake its CHILD_SA for the requested CHILD_SA.
      */
     @Override
     public void initiate(IpsecResource.Connection connection) throws IOException {
@@ -303,7 +304,9 @@ public final class CharonIpsec implements IpsecBackend, AutoCloseable {
         returnListeners.add(listener);
     }
 
-    /** Ends the conversation with the daemon, not the daemon. */
+    /**
+     * Closes the VICI connections. The daemon continues to run.
+     */
     @Override
     public void close() {
         events.close();

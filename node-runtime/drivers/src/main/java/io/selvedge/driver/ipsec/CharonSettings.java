@@ -9,17 +9,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Where the IKE daemon is and where its files go.
- *
- * @param directory of its own: configuration, socket, log, pid; a short path, for Unix sockets end
- *     at 107 bytes
- * @param binary charon-systemd
- * @param launcher put before the command line: empty starts it where this process is
- * @param port of IKE; 0 lets the kernel choose, for a daemon that only initiates
- * @param natPort of IKE and ESP in UDP; 0 likewise
- * @param table that the daemon puts the routes of its tunnels in
- * @param tablePriority of the rule that leads to that table
- * @param device of its tunnels: with ESP in userspace daemons number theirs as they start
+ * The executable, file locations, ports and routing settings of one IKE daemon.
+ * @param directory the daemon's own directory for its configuration, socket, log and PID file; it must be short, because Unix socket paths are limited to 107 bytes
+ * @param binary the path of charon-systemd
+ * @param launcher the prefix for the daemon's command line; if empty, the daemon runs in the namespaces of this process
+ * @param port the IKE port; 0 lets the kernel choose, for a daemon that only initiates
+ * @param natPort the port for IKE and ESP in UDP (NAT traversal); 0 lets the kernel choose
+ * @param table the routing table in which the daemon installs its tunnel routes
+ * @param tablePriority the priority of the routing rule for that table
+ * @param device the name of the tunnel device; with userspace ESP, daemons number their devices in start order
  */
 public record CharonSettings(
         Path directory,
@@ -30,15 +28,21 @@ public record CharonSettings(
         int table,
         int tablePriority,
         String device) {
-    /** Before the main table, so that tunnels win over what fails closed. */
+    /**
+     * A routing rule priority before the main table, so that tunnel routes take precedence over the fail-closed routes.
+     */
     private static final int BEFORE_MAIN = 220;
 
-    /** After the main table, where nothing comes that fails closed: only probes get there. */
+    /**
+     * A routing rule priority after the main table. The fail-closed routes stop normal traffic earlier, so only probes reach this rule.
+     */
     private static final int AFTER_MAIN = 40_000;
 
     private static final int SOCKET_PATH_MAX = 107;
 
-    /** The plugin of ESP in userspace. */
+    /**
+     * The name of the strongSwan plugin that implements ESP in userspace.
+     */
     static final String LIBIPSEC = "kernel-libipsec";
 
     public CharonSettings {
@@ -47,22 +51,28 @@ public record CharonSettings(
         int length = directory.resolve("charon.vici").toString().length();
         if (length > SOCKET_PATH_MAX) {
             throw new IllegalArgumentException(
-                    "%s/charon.vici has %d characters, a Unix socket takes %d; shorten data-dir"
+                    ("the socket path %s/charon.vici has %d characters, but the" + " limit for Unix sockets is %d; use a shorter data-dir")
                             .formatted(directory, length, SOCKET_PATH_MAX));
         }
     }
 
-    /** One daemon for everything, which peers may come to. */
+    /**
+     * Creates settings for a single daemon that handles all tunnels and accepts connections on the standard IKE ports.
+     */
     public CharonSettings(Path directory, Path binary, List<String> launcher) {
         this(directory, binary, launcher, 500, 4500, 220, BEFORE_MAIN, HostConfig.RELAY_DEVICE);
     }
 
-    /** A connector's: below the node's data directory, in this process's network namespace. */
+    /**
+     * Returns the settings for a connector's main daemon, which runs in this process's network namespace and stores its files under the node's data directory.
+     */
     public static CharonSettings connector(Path dataDir, Path binary) {
         return new CharonSettings(below(dataDir, "charon"), binary, List.of());
     }
 
-    /** One of a connector's workers, to which nodes come at one port. */
+    /**
+     * Returns the settings for one of a connector's worker daemons, each of which accepts connections on its own port.
+     */
     public static CharonSettings worker(Path dataDir, Path binary, IkeWorker worker) {
         return new CharonSettings(
                 below(dataDir, "ike-" + worker.number()),
@@ -75,7 +85,9 @@ public record CharonSettings(
                 worker.device());
     }
 
-    /** Of whatever node; the last to start is the first. */
+    /**
+     * Returns the settings of every daemon that a node of any role can run, in reverse start order.
+     */
     public static List<CharonSettings> all(Path dataDir, Path binary) {
         return Stream.concat(
                         IkeWorker.ALL.reversed().stream()
@@ -84,7 +96,9 @@ public record CharonSettings(
                 .toList();
     }
 
-    /** For the tunnels of a node to its connectors; nobody comes to it. */
+    /**
+     * Returns the settings for the daemon that initiates a node's tunnels to its connectors. This daemon accepts no incoming connections.
+     */
     public static CharonSettings relay(Path dataDir, Path binary) {
         return new CharonSettings(
                 below(dataDir, "charon"),
@@ -97,7 +111,9 @@ public record CharonSettings(
                 HostConfig.RELAY_DEVICE);
     }
 
-    /** For the tunnels of a node to its peers, which carry only what a path's route sends. */
+    /**
+     * Returns the settings for the daemon that handles a node's direct tunnels to its peers. These tunnels get traffic only through an explicit path route.
+     */
     public static CharonSettings direct(Path dataDir, Path binary) {
         return new CharonSettings(
                 below(dataDir, "direct"),
@@ -126,7 +142,9 @@ public record CharonSettings(
         return directory.resolve("charon.log");
     }
 
-    /** What the daemon writes before its log is open, and after. */
+    /**
+     * Returns the file for the daemon's standard output and standard error, which has the messages written while its log is not open.
+     */
     Path output() {
         return directory.resolve("charon.out");
     }
@@ -136,23 +154,24 @@ public record CharonSettings(
     }
 
     /**
-     * The {@code if_id} of its device, where that is an XFRM interface: one that nobody counts up
-     * to.
+     * Returns the {@code if_id} of the daemon's XFRM interface. The value is high, to avoid IDs that other programs allocate sequentially.
      */
     int interfaceId() {
         return 0x5e1e0000 + table;
     }
 
-    /** The text of strongswan.conf. Of the plugins that can encrypt, the first does. */
+    /**
+     * Renders strongswan.conf. The plugin order matters, because the first plugin that supports encryption is used.
+     */
     String text(Esp esp) {
         return """
-        # Written by Selvedge when it starts the daemon; changes are lost.
+        # Generated by Selvedge each time it starts the daemon. Manual changes are overwritten.
         swanctl {
             load = random
         }
         charon {
           load_modular = no
-          # OpenSSL looks its cipher up for each packet; without aesni, as on ARM, it serves.
+          # Prefer aesni: openssl looks up the cipher for each packet. It is the fallback on ARM.
           load = random nonce aesni openssl pem pkcs1 pkcs8 pubkey x509 revocation constraints kdf drbg \
         %skernel-netlink socket-default vici counters
           install_virtual_ip = no
@@ -160,26 +179,26 @@ public record CharonSettings(
           port_nat_t = %d
           routing_table = %d
           routing_table_prio = %d
-          # Gives a peer up after about 20 s, and finds one again within 2 s.
+          # Declare a peer dead after about 20 s, and reconnect within 2 s of its return.
           retransmit_timeout = 1.0
           retransmit_base = 1.4
           retransmit_tries = 9
           retransmit_limit = 2
           make_before_break = yes
-          # An IKE SA whose child the peer's older plan refused would keep that plan.
+          # If the peer's outdated plan rejects the CHILD_SA, the IKE SA would stay bound to that plan.
           close_ike_on_child_failure = yes
           keep_alive = 20s
-          # Else each message is compared with all associations.
+          # Without a hash table, each message is compared with every IKE SA.
           ikesa_table_size = 256
-          # Many edges may stand behind one address: above that, cookies and silence.
+          # Many edges can share one NAT address. Above these limits, require cookies, then drop.
           dos_protection = yes
           cookie_threshold = 500
           cookie_threshold_ip = 200
           block_threshold = 400
-          # When a crowd comes, some repeat their first message: else it would wait in one line with
-          # dead peer detection and VICI, until standing tunnels and the daemon were taken for dead.
+          # Under load, drop IKE_SA_INIT requests, which peers retransmit. Queued requests would delay
+          # dead peer detection and VICI until established tunnels and the daemon appeared to be down.
           init_limit_job_load = 16
-          # Else a connector reads all routes for each association, whenever any route changes.
+          # Off on connectors, which would otherwise read all routes for each SA on every route change.
           process_route = %s
           plugins {
             vici {

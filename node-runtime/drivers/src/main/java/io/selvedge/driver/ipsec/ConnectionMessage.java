@@ -13,13 +13,17 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.zip.CRC32;
 
-/** A planned connection in the words of VICI's {@code load-conn}. */
+/**
+ * Builds the VICI {@code load-conn} request for a planned IPsec connection.
+ */
 final class ConnectionMessage {
     private static final String IKE_PROPOSAL = "aes256gcm16-prfsha256-ecp256";
     private static final String ESP_PROPOSAL = "aes128gcm16-ecp256";
     private static final int REKEY_SECONDS = 4 * 3600;
 
-    /** The parts of a reqid in userspace, above 16 bits for the peer. */
+    /**
+     * The bit fields of a reqid for userspace ESP. The low 16 bits identify the peer.
+     */
     private static final int OWN = 0x8000_0000;
 
     private static final int RELAYED = 0xc000_0000;
@@ -28,8 +32,9 @@ final class ConnectionMessage {
     private ConnectionMessage() {}
 
     /**
-     * @param esp where the daemon that runs encrypts
-     * @param loaded how many connections it holds already
+     * Returns the {@code load-conn} request for a connection.
+     * @param esp the ESP backend of the running daemon
+     * @param loaded the number of connections that the daemon has already loaded
      */
     static Message of(Connection connection, CharonSettings daemon, Esp esp, int loaded) {
         return Message.builder()
@@ -69,13 +74,14 @@ final class ConnectionMessage {
         } else if (anywhere) {
             settings.list("local_addrs", any.local());
         } else if (connection.remoteAddresses().getFirst().toInetAddress().isLoopbackAddress()) {
-            settings.list("local_addrs", List.of("127.0.0.1")); // It finds no source for loopback.
+            settings.list("local_addrs", List.of("127.0.0.1")); // Charon cannot select a source address
+                                                                // for loopback.
         }
         if (!anywhere) {
             settings.put("remote_port", Integer.toString(connection.remotePort()));
             if (connection.remotePort() != Connection.IKE_PORT && natPort != 0) {
-                // From port 500 it would leave out the marker that any other port expects (RFC
-                // 3948, 2.2).
+                // When sending from port 500, charon omits the non-ESP marker that any other port
+                // expects (RFC 3948, 2.2).
                 settings.put("local_port", Integer.toString(natPort));
             }
         }
@@ -83,9 +89,8 @@ final class ConnectionMessage {
     }
 
     /**
-     * Four hours, and up to 30 minutes more by the connection's name: charon takes an IKE SA whose
-     * settings are equal for its own, so a connection that differs in its selectors alone would get
-     * its child inside the old one's IKE SA, and go with it.
+     * Returns the IKE rekey interval in seconds: four hours plus up to 30 minutes derived from the connection name.
+     * <p>The offset makes the IKE settings of connections differ. Charon reuses an IKE SA that has equal settings, so a connection that differs only in its traffic selectors would get its CHILD_SA inside the old connection's IKE SA and be deleted with it.
      */
     static int rekeySeconds(String name) {
         return REKEY_SECONDS + Math.floorMod(name.hashCode(), 1800);
@@ -99,7 +104,9 @@ final class ConnectionMessage {
                 .build();
     }
 
-    /** The second child is not restarted by the daemon: as the newest it would take all packets. */
+    /**
+     * Builds the CHILD_SA configurations of a connection. The daemon must not restart the transit CHILD_SA by itself, because the newest CHILD_SA would receive all traffic.
+     */
     private static Message children(Connection connection, CharonSettings daemon, Esp esp) {
         var all = new TreeMap<String, Selectors>();
         all.put(
@@ -122,10 +129,8 @@ final class ConnectionMessage {
     }
 
     /**
-     * What leads from a packet's policy to its SA. The numbers that strongSwan before 5.9.12 gives
-     * by itself are not always one child's alone (its issue 1855), so all are ours: equal where the
-     * selectors are, and with the peer's number in them, for a checksum alone would meet another
-     * among thousands.
+     * Computes the reqid, which links an IPsec policy to its SA.
+     * <p>Before version 5.9.12, strongSwan can assign the same reqid to different CHILD_SAs (strongSwan issue 1855), so Selvedge assigns all reqids. Equal traffic selectors get equal reqids. The peer's address is included because a checksum alone would collide among thousands of peers.
      */
     private static int reqid(Selectors selectors) {
         var sum = new CRC32();

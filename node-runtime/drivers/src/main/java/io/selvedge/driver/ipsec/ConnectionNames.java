@@ -4,7 +4,9 @@ package io.selvedge.driver.ipsec;
 
 import java.util.regex.Pattern;
 
-/** Tells Selvedge's own names in the daemon, which end in a hash, from anybody else's. */
+/**
+ * Distinguishes Selvedge's connections in the IKE daemon, whose names end in a hash, from foreign connections.
+ */
 final class ConnectionNames {
     private static final Pattern CONNECTION = Pattern.compile(".+-[0-9a-f]{24}");
 

@@ -19,8 +19,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connector's main IKE daemon, with the associations of its workers among its own. Workers begin
- * nothing. Owned by one thread.
+ * The {@link IpsecBackend} of a connector, which combines the SAs of the main IKE daemon with those of the worker daemons. Only the main daemon initiates connections. Not thread-safe.
  */
 public final class ConnectorIpsec implements IpsecBackend {
     private final IpsecBackend main;

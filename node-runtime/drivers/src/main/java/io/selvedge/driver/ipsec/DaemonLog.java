@@ -13,23 +13,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What an IKE daemon writes of itself: lines for each exchange and each stranger's datagram,
- * without end.
+ * Truncates and reads the log of an IKE daemon. The log grows without limit, because the daemon logs every exchange and every datagram from an unknown sender.
  */
 record DaemonLog(CharonSettings settings) {
     private static final Logger LOG = LoggerFactory.getLogger(DaemonLog.class);
 
-    /** In bytes: from which size on it is cut, and to which. */
+    /**
+     * The log size in bytes above which the log is truncated. The next constant is the size that is retained.
+     */
     static final int LONG = 8 << 20;
 
     static final int KEPT = 1 << 20;
 
-    /** The last lines lie within so many bytes. */
+    /**
+     * The number of bytes to read from the end of a log to find its last lines.
+     */
     private static final int WORDS_MAX = 64 * 1024;
 
     /**
-     * Cuts a long one to its end, in the file that the daemon appends to; a line of that moment may
-     * be lost.
+     * Truncates an oversized log in place, retaining its most recent part. A line that the daemon appends at the same moment may be lost.
      */
     void trim() {
         var log = settings.log();
@@ -42,11 +44,13 @@ record DaemonLog(CharonSettings settings) {
                         StandardOpenOption.TRUNCATE_EXISTING);
             }
         } catch (IOException failed) {
-            LOG.warn("{} is not cut short: {}", log, failed.getMessage());
+            LOG.warn("failed to truncate {}: {}", log, failed.getMessage());
         }
     }
 
-    /** Why it has ended, or does not answer. */
+    /**
+     * Returns the last lines of the daemon's output and log, to explain why it exited or does not respond.
+     */
     String lastWords() throws IOException {
         var words = new ArrayList<String>();
         for (Path file : List.of(settings.output(), settings.log())) {

@@ -15,26 +15,31 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What the kernel tells of a running process (proc(5)), whatever namespace it lives in. */
+/**
+ * Reads the CPU activity, open devices and sockets of a running process from proc(5), regardless of the network namespace in which the process runs.
+ */
 record DaemonProcess(long pid) {
     private static final String TUN = "/dev/net/tun";
     private static final String INTERFACE = "iff:";
     private static final Pattern SOCKET = Pattern.compile("socket:\\[(\\d+)]");
 
-    /** Where the fields of stat(5) begin that come after the name, which may hold anything. */
+    /**
+     * The indexes of fields in proc_pid_stat(5), counted from after the command name, which can contain any character.
+     */
     private static final int STATE = 0;
 
     private static final int USER_TICKS = 11;
     private static final int SYSTEM_TICKS = 12;
 
     /**
-     * What it was doing at a moment.
-     *
-     * @param ticks of processor time it has had
-     * @param runnable whether any of its threads has a processor, or waits for one or for a disk
+     * A sample of the CPU activity of a process.
+     * @param ticks the total CPU time used, in clock ticks
+     * @param runnable whether any thread is running, or waiting for a CPU or for disk I/O
      */
     record Pulse(long ticks, boolean runnable) {
-        /** Whether it worked since, or would have had it been let. */
+        /**
+         * Returns whether the process used CPU time since an earlier sample, or was runnable in either sample.
+         */
         boolean isAliveSince(Pulse earlier) {
             return runnable || earlier.runnable || ticks > earlier.ticks;
         }
@@ -55,12 +60,13 @@ record DaemonProcess(long pid) {
     }
 
     /**
-     * A TUN device that a process holds.
-     *
-     * @param file what the kernel tells of the open file
+     * A TUN device that a process has open.
+     * @param file the fdinfo entry of the open file descriptor
      */
     record Tun(Path file, String device) {
-        /** Whether it does so still; cheap. */
+        /**
+         * Returns whether the process still has this TUN device open. The check reads only one file.
+         */
         boolean stands() {
             try {
                 return device.equals(deviceOf(file));
@@ -78,7 +84,9 @@ record DaemonProcess(long pid) {
         }
     }
 
-    /** The one that it holds; null when it holds none, or that was deleted. */
+    /**
+     * Returns the TUN device that the process has open, or null if there is none or the device was deleted.
+     */
     @Nullable Tun tun() throws IOException {
         for (var file : openFiles()) {
             if (file.target().equals(TUN)) {
@@ -92,7 +100,9 @@ record DaemonProcess(long pid) {
         return null;
     }
 
-    /** Whether its network namespace has a device; not once it has ended. */
+    /**
+     * Returns whether a device exists in the network namespace of the process. Returns false if the process has exited.
+     */
     boolean sees(String device) {
         try {
             return lines("net/dev").anyMatch(line -> line.stripLeading().startsWith(device + ":"));
@@ -101,7 +111,9 @@ record DaemonProcess(long pid) {
         }
     }
 
-    /** The local UDP ports of its IPv4 sockets. */
+    /**
+     * Returns the local ports of the process's IPv4 UDP sockets.
+     */
     SortedSet<Integer> udpPorts() throws IOException {
         var own = new HashSet<String>();
         for (var file : openFiles()) {
@@ -116,7 +128,9 @@ record DaemonProcess(long pid) {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Who else listens at a UDP port, in words; null when nobody does. */
+    /**
+     * Describes the other process that is bound to a UDP port, or returns null if the port is free.
+     */
     @Nullable String holderOf(int port) throws IOException {
         Set<String> sockets =
                 udpSockets()
@@ -136,7 +150,7 @@ record DaemonProcess(long pid) {
                             .formatted(process.pid(), Files.readString(other.proc("comm")).strip());
                 }
             } catch (IOException endedMeanwhile) {
-                // Then it holds nothing.
+                // A process that has exited has no sockets.
             }
         }
         return "another program";
@@ -163,7 +177,9 @@ record DaemonProcess(long pid) {
         }
     }
 
-    /** All UDP sockets of its network namespace. */
+    /**
+     * Returns all UDP sockets in the network namespace of the process.
+     */
     private Stream<UdpSocket> udpSockets() throws IOException {
         return sockets(Stream.concat(lines("net/udp"), lines("net/udp6")));
     }
@@ -178,7 +194,9 @@ record DaemonProcess(long pid) {
                                 field[9]));
     }
 
-    /** A kernel without IPv6 has only one of the two tables. */
+    /**
+     * Returns the lines of a proc file, or no lines if the file does not exist, as is the case for udp6 on a kernel without IPv6.
+     */
     private Stream<String> lines(String file) throws IOException {
         return Files.exists(proc(file)) ? Files.readAllLines(proc(file)).stream() : Stream.of();
     }

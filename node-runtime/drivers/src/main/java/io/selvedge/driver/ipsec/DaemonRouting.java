@@ -25,9 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rule of an IKE daemon and the routes in its table, whose loss it does not notice. The routes
- * of paths stand before them; they carry when those are gone and no node runs. By ip(8); for any
- * thread.
+ * Restores the routing rule of an IKE daemon and the routes in its table, because the daemon does not notice when they are deleted.
+ * <p>Path routes normally take precedence; the daemon's routes forward traffic when the path routes are missing and the node agent is not running. Uses ip(8). Thread-safe.
  */
 public final class DaemonRouting {
     private static final Logger LOG = LoggerFactory.getLogger(DaemonRouting.class);
@@ -35,8 +34,7 @@ public final class DaemonRouting {
     private static final Pattern DESTINATION = Pattern.compile("([\\p{XDigit}.:]+)(/\\d+)? ");
 
     /**
-     * Before each look that follows the first: a program may fail, a listing may lack a child, and
-     * the daemon does not say whether it has laid a route.
+     * The delays before the follow-up checks. They are needed because a command can fail, an SA listing can miss a CHILD_SA, and the daemon does not confirm that it has installed a route.
      */
     private static final List<Duration> PAUSES =
             List.of(Duration.ofSeconds(3), Duration.ofSeconds(6));
@@ -45,13 +43,17 @@ public final class DaemonRouting {
     private final Commands host;
     private final Consumer<String> healed;
 
-    /** At first, for nobody listened while no node ran. */
+    /**
+     * Whether the routing state must be checked. Initially true, because no events were received while the node agent was not running.
+     */
     private final AtomicBoolean doubted = new AtomicBoolean(true);
 
     private final Deque<Duration> pauses = new ArrayDeque<>();
     private long lookedAt;
 
-    /** The routes of which the daemon was reminded at the last look. */
+    /**
+     * The missing routes that the daemon was prompted to reinstall during the last check.
+     */
     private Set<Cidr> awaited = Set.of();
 
     DaemonRouting(CharonSettings settings, Consumer<String> healed) {
@@ -65,37 +67,40 @@ public final class DaemonRouting {
     }
 
     /**
-     * Something may have gone: it is looked at when the daemon next lists its associations, and
-     * twice later.
+     * Marks the daemon's routing state as possibly incomplete. The state is checked the next time that the daemon's SAs are listed, and twice more after that.
      */
     public void doubt() {
         doubted.set(true);
     }
 
-    /** A daemon that has just started has laid its rule, and has no route yet. */
+    /**
+     * Cancels the pending check after a daemon start. A new daemon has just installed its routing rule and has no routes yet.
+     */
     void fresh() {
         doubted.set(false);
     }
 
-    /** If in doubt, puts back what is missing, and does nothing else; blocks. */
+    /**
+     * Restores the missing routing rule and routes if a check is due. Blocks while running ip(8).
+     */
     synchronized void keep(List<IkeSa> listed, Supplier<Esp> esp) {
         if (!takeLook(System.nanoTime())) {
             return;
         }
         var routed = new HashSet<Cidr>();
-        if (esp.get() == Esp.USERSPACE) { // to an XFRM interface it lays none
+        if (esp.get() == Esp.USERSPACE) { // the daemon installs no routes for an XFRM interface
             listed.forEach(each -> each.children().forEach(child -> routed.addAll(child.remote())));
         }
         try {
             var lost = restore(routed);
             if (!lost.isEmpty()) {
                 var said =
-                        "the IKE daemon had lost %s; put back".formatted(String.join(", ", lost));
+                        "restored missing routing state of the IKE daemon: %s".formatted(String.join(", ", lost));
                 LOG.info(said);
                 healed.accept(said);
             }
         } catch (IOException cannot) {
-            LOG.warn("the IKE daemon's routes are not put back: {}", cannot.getMessage());
+            LOG.warn("failed to restore the IKE daemon's routes: {}", cannot.getMessage());
         }
     }
 
@@ -113,7 +118,7 @@ public final class DaemonRouting {
     }
 
     /**
-     * One that was killed has left its rule; where its table has routes, that is another's by now.
+     * Deletes the routing rule that a killed daemon leaves behind. The rule is retained if its table has routes, because another program is then using the table.
      */
     void remove() throws IOException {
         var table = Integer.toString(settings.table());
@@ -132,7 +137,9 @@ public final class DaemonRouting {
         }
     }
 
-    /** Returns what was missing and is seen to be back, in words. */
+    /**
+     * Restores missing routing state, and returns a description of each item that is confirmed to be restored.
+     */
     private List<String> restore(Set<Cidr> routed) throws IOException {
         var table = Integer.toString(settings.table());
         var priority = Integer.toString(settings.tablePriority());
@@ -141,11 +148,11 @@ public final class DaemonRouting {
         for (var family : List.of("-4", "-6")) {
             var rule = ip(family, "rule", "show", "priority", priority, "table", table);
             if (rule.exit() != 0) {
-                continue; // a kernel without IPv6
+                continue; // the kernel has no IPv6
             }
             if (rule.stdout().isBlank()) {
                 host.run("", "ip", family, "rule", "add", "priority", priority, "table", table);
-                lost.add("its IPv%s rule %s".formatted(family.substring(1), priority));
+                lost.add("IPv%s rule with priority %s".formatted(family.substring(1), priority));
             }
             if (missing.stream().anyMatch(to -> to.isV6() == family.equals("-6"))) {
                 missing.removeAll(routes(family, table));
@@ -154,12 +161,12 @@ public final class DaemonRouting {
         long back =
                 awaited.stream().filter(to -> routed.contains(to) && !missing.contains(to)).count();
         if (back > 0) {
-            lost.add("%d of its routes in table %s".formatted(back, table));
+            lost.add("%d routes in table %s".formatted(back, table));
         }
         awaited = missing;
         if (!missing.isEmpty()) {
             LOG.warn(
-                    "the IKE daemon lacks {} of its routes in table {}, and is asked to lay them again",
+                    "{} routes of the IKE daemon are missing from table {};" + " prompting the daemon to reinstall them",
                     missing.size(),
                     table);
             remind();
@@ -168,8 +175,7 @@ public final class DaemonRouting {
     }
 
     /**
-     * The daemon lays all routes of a device again when that gets an address. So they stay its own,
-     * and none outlives its child.
+     * Prompts the daemon to reinstall its routes by briefly adding an address to the tunnel device. This way the daemon still owns the routes and removes each with its CHILD_SA.
      */
     private void remind() throws IOException {
         var comesAndGoes =
@@ -181,7 +187,9 @@ public final class DaemonRouting {
         host.run(comesAndGoes, "ip", "-batch", "-");
     }
 
-    /** Without any route there may be no such table, which is an error to ip(8). */
+    /**
+     * Returns the destinations routed to the tunnel device in a table. Errors are ignored, because ip(8) can fail for a table that has no routes.
+     */
     private Set<Cidr> routes(String family, String table) throws IOException {
         var listed = ip(family, "route", "show", "table", table, "dev", settings.device());
         return listed.stdout()

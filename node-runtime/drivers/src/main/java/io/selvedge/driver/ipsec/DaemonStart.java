@@ -14,9 +14,13 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 
-/** The start of an IKE daemon's process, until it answers and has its ports. Blocks. */
+/**
+ * Starts an IKE daemon process and waits until it responds and has bound its UDP ports. The methods block.
+ */
 record DaemonStart(CharonSettings settings) {
-    /** After a start in vain, for what was in its way may take a while to go. */
+    /**
+     * The delay before retrying a failed daemon start, which gives the cause of the failure time to clear.
+     */
     static final Duration PAUSE = Duration.ofSeconds(3);
 
     private static final Duration START_MAX = Duration.ofSeconds(10);
@@ -25,12 +29,14 @@ record DaemonStart(CharonSettings settings) {
     void requireBinary() throws IOException {
         if (!Files.isExecutable(settings.binary())) {
             throw new IOException(
-                    "there is no IKE daemon at %s; install the package charon-systemd, or set ipsec.charon"
+                    ("IKE daemon not found at %s; install the package" + " charon-systemd, or set ipsec.charon to its path")
                             .formatted(settings.binary()));
         }
     }
 
-    /** Returns once it answers. */
+    /**
+     * Writes the daemon's configuration, starts the daemon, and returns once it responds over VICI.
+     */
     ProcessHandle launch(Esp esp) throws IOException {
         Files.createDirectories(
                 settings.directory(),
@@ -60,19 +66,21 @@ record DaemonStart(CharonSettings settings) {
         while (!answers()) {
             if (!process.isAlive()) {
                 throw new IOException(
-                        "the IKE daemon ended at once: " + new DaemonLog(settings).lastWords());
+                        "the IKE daemon exited during startup: " + new DaemonLog(settings).lastWords());
             }
             if (System.nanoTime() > deadline) {
                 throw new IOException(
-                        "the IKE daemon did not answer on %s: %s"
+                        "the IKE daemon did not respond on %s after starting: %s"
                                 .formatted(settings.socket(), new DaemonLog(settings).lastWords()));
             }
-            // The socket appears when charon's plugins are loaded; nothing else tells.
+            // Poll, because the socket is the only sign that charon has loaded its plugins.
             LockSupport.parkNanos(POLL.toNanos());
         }
     }
 
-    /** A daemon without its ports runs on and is never reached. */
+    /**
+     * Verifies that the daemon has bound its UDP ports. Charon continues to run when it fails to bind them, but peers cannot reach it.
+     */
     void requirePorts(ProcessHandle started) throws IOException {
         var process = new DaemonProcess(started.pid());
         var missing = new TreeSet<>(List.of(settings.port(), settings.natPort()));
@@ -84,10 +92,10 @@ record DaemonStart(CharonSettings settings) {
         int port = missing.first();
         var holder = process.holderOf(port);
         throw new IOException(
-                "UDP port %d, which the IKE daemon needs, is held by %s: end that; tried again every %d s"
+                ("the IKE daemon failed to bind UDP port %d, which is in use by %s;" + " stop that process (retrying every %d s)")
                         .formatted(
                                 port,
-                                holder == null ? "nobody any more" : holder,
+                                holder == null ? "a process that has since released it" : holder,
                                 PAUSE.toSeconds()));
     }
 

@@ -4,22 +4,26 @@ package io.selvedge.driver.ipsec;
 
 import java.util.Locale;
 
-/** Where packets are encrypted (N12). Both are the same on the wire: ESP in UDP, by RFC 3948. */
+/**
+ * Selects whether ESP packets are encrypted in the kernel or in userspace. Both backends use the same wire format: ESP in UDP (RFC 3948).
+ */
 public enum Esp {
-    /** By XFRM, behind an interface of its own. */
+    /**
+     * Encrypts in the kernel with XFRM, using a dedicated XFRM interface.
+     */
     KERNEL,
-    /** By the IKE daemon's libipsec, behind a TUN device. */
+    /**
+     * Encrypts in the IKE daemon with libipsec, using a TUN device.
+     */
     USERSPACE,
     /**
-     * In the kernel if that can; but a node that has encrypted in userspace goes on so, for it may
-     * be rolled back to a release that knows nothing else.
+     * Encrypts in the kernel if the kernel supports it. A node that already uses userspace ESP continues to do so, because it may be rolled back to a release that supports only userspace ESP.
      */
     AUTO;
 
     /**
-     * By its name in the settings.
-     *
-     * @throws IllegalArgumentException for what is none of their names, saying what to write
+     * Parses the value of the ipsec.backend setting.
+     * @throws IllegalArgumentException if the value is unknown; the message lists the valid values
      */
     public static Esp named(String backend) {
         for (var each : values()) {
@@ -28,7 +32,7 @@ public enum Esp {
             }
         }
         throw new IllegalArgumentException(
-                "ipsec.backend = %s is unknown; write auto, kernel or userspace"
+                "invalid value '%s' for ipsec.backend; use auto, kernel or userspace"
                         .formatted(backend));
     }
 

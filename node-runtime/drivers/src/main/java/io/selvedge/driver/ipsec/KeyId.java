@@ -10,8 +10,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * The name that strongSwan gives a key: the SHA-1, in hex, of the bits of its subjectPublicKey (RFC
- * 5280, 4.2.1.2, method 1). It identifies and proves nothing.
+ * Computes strongSwan's ID for a public key: the hexadecimal SHA-1 hash of the subjectPublicKey bits (RFC 5280, 4.2.1.2, method 1). The ID is used only for lookups, not for authentication.
  */
 final class KeyId {
     private static final int SEQUENCE = 0x30;
@@ -32,17 +31,19 @@ final class KeyId {
         } catch (BufferUnderflowException
                 | NegativeArraySizeException
                 | IllegalArgumentException malformed) {
-            throw new IllegalArgumentException("no DER SubjectPublicKeyInfo: " + key, malformed);
+            throw new IllegalArgumentException("the key is not a valid DER SubjectPublicKeyInfo: " + key, malformed);
         } catch (NoSuchAlgorithmException impossible) {
             throw new AssertionError(impossible);
         }
     }
 
-    /** Reads the head of a DER element and returns the length of its content. */
+    /**
+     * Reads the header of a DER element and returns the length of its content in bytes.
+     */
     private static int enter(ByteBuffer der, int tag) {
         int found = Byte.toUnsignedInt(der.get());
         if (found != tag) {
-            throw new IllegalArgumentException("DER tag " + found + ", not " + tag);
+            throw new IllegalArgumentException("expected DER tag " + tag + " but found " + found);
         }
         int length = Byte.toUnsignedInt(der.get());
         if (length < 0x80) {

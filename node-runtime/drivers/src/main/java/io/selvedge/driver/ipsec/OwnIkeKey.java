@@ -10,13 +10,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Both halves of an IKE key that this node holds.
- *
- * @param privateKey PKCS#8, DER or PEM
+ * An IKE key pair of this node.
+ * @param privateKey the private key in PKCS#8 format, encoded as DER or PEM
  */
 public record OwnIkeKey(IkeKey publicKey, Bytes privateKey) {
 
-    /** The private half from a file; that the halves belong together shows when it is loaded. */
+    /**
+     * Reads the private key from a file. Whether it matches the public key is verified only when it is loaded into the IKE daemon.
+     */
     public static OwnIkeKey read(Path file, IkeKey publicKey) throws IOException {
         return new OwnIkeKey(publicKey, Bytes.of(SecretFile.read(file, SecretFile.KEY_MAX)));
     }

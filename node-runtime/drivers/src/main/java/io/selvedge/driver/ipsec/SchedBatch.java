@@ -10,13 +10,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the threads of a daemon with ESP in userspace work in batches while packets come in bulk.
- * Each packet passes three of them, and one that is woken takes the processor from who woke it:
- * unless it is under SCHED_BATCH, see sched(7). That makes single packets wait on a busy host, so
- * it ends with the bulk. Thread-safe.
+ * Switches an IKE daemon with userspace ESP to the SCHED_BATCH scheduling policy while its packet rate is high. Thread-safe.
+ * <p>Each packet passes through three daemon threads. Under the default policy, a woken thread preempts the thread that woke it; SCHED_BATCH prevents that (see sched(7)). SCHED_BATCH adds latency for single packets on a busy host, so the default policy is restored when the rate drops.
  */
 final class SchedBatch {
-    /** In and out; more than probes and gossip are, of whatever fabric. */
+    /**
+     * The combined inbound and outbound packet rate that enables batch scheduling. Probes and gossip stay below this rate in a fabric of any size.
+     */
     static final int PACKETS_PER_SECOND = 5_000;
 
     private static final long LOOK_MILLIS = 900;
@@ -25,7 +25,9 @@ final class SchedBatch {
     private long packets = Long.MAX_VALUE;
     private long lookedAt = Long.MIN_VALUE / 2;
 
-    /** The process that was last told, and what; none at first. */
+    /**
+     * The ID of the process whose scheduling policy was last set, or -1 initially.
+     */
     private long told = -1;
 
     private boolean batches;
@@ -35,9 +37,8 @@ final class SchedBatch {
     }
 
     /**
-     * Notes how many packets all of its children have counted.
-     *
-     * @param millis of a clock that never jumps
+     * Records the total packet count of the daemon's CHILD_SAs, and changes the scheduling policy if necessary.
+     * @param millis the current time from a monotonic clock, in milliseconds
      */
     synchronized void count(long all, long millis, Supplier<@Nullable ProcessHandle> daemon)
             throws IOException {

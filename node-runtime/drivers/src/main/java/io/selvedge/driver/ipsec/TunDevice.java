@@ -9,13 +9,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** The kernel's door to TUN devices, which ESP in userspace needs. */
+/**
+ * Checks access to {@code /dev/net/tun}, which userspace ESP requires.
+ */
 final class TunDevice {
     private static final Path NODE = Path.of("/dev/net/tun");
 
     private TunDevice() {}
 
-    /** Makes the device node where it is missing, and proves that the kernel answers on it. */
+    /**
+     * Creates the TUN device node if it is missing, and verifies that it can be opened.
+     */
     static void require() throws IOException {
         if (!Files.exists(NODE)) {
             Files.createDirectories(NODE.getParent());
@@ -25,7 +29,7 @@ final class TunDevice {
             assert tun.isOpen();
         } catch (IOException refused) {
             throw new IOException(
-                    "%s can't be opened (%s); run 'modprobe tun', or give the container that device"
+                    ("failed to open %s (%s); run 'modprobe tun', or give the" + " container access to the device")
                             .formatted(NODE, refused.getMessage()),
                     refused);
         }
@@ -41,12 +45,12 @@ final class TunDevice {
         try {
             if (mknod.waitFor() != 0) {
                 throw new IOException(
-                        "%s is missing and can't be made (%s); give the container that device"
+                        ("%s does not exist and cannot be created (%s); give the" + " container access to the device")
                                 .formatted(NODE, said));
             }
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted while making " + NODE, stopped);
+            throw new IOException("interrupted while creating " + NODE, stopped);
         }
     }
 }

@@ -8,29 +8,31 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * "From anywhere, to any address of ours", for a connection that waits for its peer.
- *
- * <p>For each IKE_SA_INIT strongSwan sorts all connections by how closely their addresses match,
- * and each passes all before it that match as well or better: among equals, the square of their
- * number. So later ones name the same addresses in longer prefixes, which match more closely, and
- * pass those of their own rank alone.
- *
- * @param local its {@code local_addrs}
- * @param remote its {@code remote_addrs}
+ * The address lists that make a responder connection accept IKE from any remote address on any local address.
+ * <p>For each IKE_SA_INIT, strongSwan sorts all connections by how closely their addresses match, which takes quadratic time for connections that match equally well. Later connections therefore express the same wildcard with longer prefixes. They rank as a closer match and are compared only with connections of the same rank.
+ * @param local the value of {@code local_addrs}
+ * @param remote the value of {@code remote_addrs}
  */
 record WildcardAddress(List<String> local, List<String> remote) {
-    /** Connections of one rank. */
+    /**
+     * The number of connections that share one rank, and therefore the same wildcard prefixes.
+     */
     static final int ALIKE = 256;
 
-    /** Of a higher one, the prefixes would cost what they save. */
+    /**
+     * The highest rank. Above it, matching the additional prefixes would cost as much time as the ranking saves.
+     */
     static final int RANK_MAX = 7;
 
     private static final List<Cidr> ALL = List.of(Cidr.parse("0.0.0.0/0"), Cidr.parse("::/0"));
 
-    /** For a daemon that holds so many connections already. */
+    /**
+     * Returns the wildcard addresses for the next connection of a daemon that has already loaded the given number of connections.
+     */
     static WildcardAddress after(int connections) {
         int rank = Math.min(connections / ALIKE, RANK_MAX);
-        // A bit of the remote prefix weighs as two of the local one.
+        // In strongSwan's ranking, one bit of the remote prefix counts as much as two bits of the
+        // local prefix.
         return new WildcardAddress(inPrefixesOf(rank % 2), inPrefixesOf(rank / 2));
     }
 

@@ -15,11 +15,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client of an {@link io.selvedge.plan.IkeWorker}'s daemon, which is on the machine only while
- * something is planned for it. Owned by one thread.
+ * The driver for the daemon of one {@link io.selvedge.plan.IkeWorker}, an additional IKE daemon on a connector. The daemon runs only while the plan has resources for it. Not thread-safe.
  */
 public final class WorkerClient implements Driver<IpsecResource> {
-    /** Observed of a daemon that holds nothing, which no plan wants. */
+    /**
+     * The resource key reported for a daemon that has nothing loaded. No plan contains this key, so reconciliation removes the daemon.
+     */
     private static final String IDLE = "idle worker";
 
     private final Charon charon;
@@ -31,8 +32,9 @@ public final class WorkerClient implements Driver<IpsecResource> {
     private @Nullable List<IkeSa> listed;
 
     /**
-     * @param last the worker that starts after all others
-     * @param opened given each conversation as it begins, to listen to it
+     * Creates a driver without starting the worker's daemon.
+     * @param last the worker daemon that starts after all other workers
+     * @param opened called with each new daemon client, so that the caller can register listeners
      */
     public WorkerClient(Charon charon, Charon last, OwnIkeKey key, Consumer<CharonIpsec> opened) {
         this.charon = charon;
@@ -55,7 +57,9 @@ public final class WorkerClient implements Driver<IpsecResource> {
         return held.isEmpty() ? new TreeSet<>(List.of(IDLE)) : held;
     }
 
-    /** With its key goes the daemon, and so its tunnels. */
+    /**
+     * Applies a diff to the worker's daemon. Removing the IKE key stops the daemon, which tears down its tunnels.
+     */
     @Override
     public void apply(Diff<IpsecResource> diff) throws IOException {
         var remove = new TreeSet<>(diff.remove());
@@ -71,7 +75,9 @@ public final class WorkerClient implements Driver<IpsecResource> {
         }
     }
 
-    /** Before any is loaded: edges leave a worker that is silent for long. */
+    /**
+     * Starts all worker daemons before any is configured, because edges abandon a worker that stays unresponsive for long.
+     */
     private void startAll() throws IOException {
         last.allow();
         try {
@@ -81,7 +87,9 @@ public final class WorkerClient implements Driver<IpsecResource> {
         }
     }
 
-    /** Of one that does not answer, what it said last: it holds no other up. */
+    /**
+     * Returns the worker's IKE SAs. If the daemon is unresponsive, returns the last known list, so that one worker does not block the other daemons.
+     */
     List<IkeSa> associations() throws IOException {
         if (!charon.isInstalled()) {
             hangUp();
@@ -99,7 +107,9 @@ public final class WorkerClient implements Driver<IpsecResource> {
         return listed;
     }
 
-    /** Null while it does not answer: what is to be done is wanted again. */
+    /**
+     * Returns the daemon's client, or null while the daemon is unresponsive. Skipped operations are requested again later.
+     */
     @Nullable IpsecBackend answering() {
         return silent ? null : open;
     }

@@ -11,34 +11,37 @@ import java.util.SortedSet;
 import java.util.zip.CRC32;
 
 /**
- * What a child says besides for ESP in the kernel. That holds a decrypted packet against the one
- * best policy for its addresses, and drops it if another peer's tunnel brought it: as when one
- * connector passes on what another could. So a peer that passes others' packets on has a mark of
- * its own, which its states set and its policies ask for; where nobody does, no packet is marked.
- * See ADR 5.
+ * Adds the settings that kernel ESP (XFRM) needs to a CHILD_SA configuration.
+ * <p>The kernel checks a decrypted packet against the single best inbound policy for its addresses, and drops the packet if it arrived through another peer's tunnel. This happens when several connectors can relay the same traffic. Each relaying peer therefore gets its own packet mark, which its SAs set and its policies require. Without relaying peers, no packets are marked. See ADR 5.
  */
 final class XfrmChildConfig {
-    /** Clear of the bits of kube-proxy, Calico and portmap. */
+    /**
+     * The packet mark bits used for IPsec. They do not overlap the bits used by kube-proxy, Calico and portmap.
+     */
     private static final int MASK = 0x1fff;
 
     /**
-     * In every mark, so that none is a small number that a rule of somebody's routing waits for.
+     * A bit that is set in every IPsec mark, so that no mark equals a small number that a foreign routing rule might match.
      */
     private static final int DECRYPTED = 0x1000;
 
-    /** Below the bit that the filter sets. */
+    /**
+     * The number of distinct peer marks, which all fit below the mark bit that the packet filter sets.
+     */
     private static final int NUMBERS = 0x7ff;
 
     private XfrmChildConfig() {}
 
     /**
-     * @param remote the child's selectors of the other end
-     * @param device the id of the daemon's XFRM interface
+     * Adds the reqid, interface ID and marks to a CHILD_SA configuration.
+     * @param remote the remote traffic selectors of the CHILD_SA
+     * @param device the {@code if_id} of the daemon's XFRM interface
      */
     static void add(
             Message.Builder child, Connection connection, SortedSet<Cidr> remote, int device) {
         boolean passesOn = remote.stream().noneMatch(XfrmChildConfig::isAddress);
-        // Equal policies of two peers need one reqid; others' keep apart who shares a NAT.
+        // Identical policies of two relaying peers must share a reqid. All other peers get distinct
+        // reqids, which separates peers that share a NAT.
         child.put("reqid", Long.toString(passesOn ? device : checksum(connection.remoteId())))
                 .put("if_id_in", Integer.toString(device))
                 .put("if_id_out", Integer.toString(device));
@@ -54,7 +57,9 @@ final class XfrmChildConfig {
         return sum.getValue();
     }
 
-    /** From 1 to 2047, by the peer's fabric address: those are given out in a row. */
+    /**
+     * Returns the peer's mark number, from 1 to 2047. It is derived from the peer's fabric address, which is allocated sequentially.
+     */
     private static int number(Connection connection) {
         long sum =
                 connection.remoteSelectors().stream()
@@ -64,7 +69,9 @@ final class XfrmChildConfig {
         return 1 + (int) (sum % NUMBERS);
     }
 
-    /** The last 16 bits of an address. */
+    /**
+     * Returns the low 16 bits of an address.
+     */
     static int end(Cidr address) {
         var bytes = ByteBuffer.wrap(address.base().bytes().toArray());
         return bytes.getChar(bytes.limit() - Character.BYTES);

@@ -15,17 +15,17 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The XFRM interface of one IKE daemon, with the states and policies that belong to it: the kernel
- * keeps those when the daemon is killed. By ip-xfrm(8); blocks.
- *
- * @param id its {@code if_id}, by which what is ours is told from others' IPsec
+ * Manages the XFRM interface of one IKE daemon and its IPsec states and policies, which remain in the kernel when the daemon is killed. Uses ip-xfrm(8). The methods block.
+ * @param id the interface's {@code if_id}, which distinguishes managed states and policies from foreign ones
  */
 record XfrmDevice(Commands host, String name, int id) {
     private static final Path IPV6 = Path.of("/proc/sys/net/ipv6");
     private static final String WITNESS = "src 192.0.2.1 dst 192.0.2.2";
     private static final String WITNESS_POLICY = WITNESS + " dir out";
 
-    /** Of AES-128, with its salt (RFC 4106). */
+    /**
+     * The size in bytes of an AES-128-GCM key, including its salt (RFC 4106).
+     */
     private static final int KEY_SIZE = 20;
 
     private static final Pattern STATE =
@@ -35,10 +35,8 @@ record XfrmDevice(Commands host, String name, int id) {
             Pattern.compile("\\smark (0x\\p{XDigit}+)/(0x\\p{XDigit}+)");
 
     /**
-     * Makes it anew, and shows with states between addresses of documentation (RFC 5737, 3849) that
-     * the kernel can do all that tunnels need. These stay, with a policy: see {@link #isIntact}.
-     *
-     * @throws IOException where it cannot; nothing is left then
+     * Recreates the XFRM interface and verifies that the kernel supports all features that tunnels need, by installing canary states between documentation addresses (RFC 5737, RFC 3849). The canary states and a canary policy stay installed for {@link #isIntact}.
+     * @throws IOException if the kernel lacks a feature, in which case nothing is left installed
      */
     void make() throws IOException {
 
@@ -86,7 +84,9 @@ record XfrmDevice(Commands host, String name, int id) {
                 .formatted(ends, id, HexFormat.of().formatHex(key), nobody);
     }
 
-    /** Without them any peer could claim any source. */
+    /**
+     * Verifies that IPsec policy checks are enabled. Without them, any peer could spoof any source address.
+     */
     private void requirePolicies() throws IOException {
         var said =
                 host.run(
@@ -97,12 +97,12 @@ record XfrmDevice(Commands host, String name, int id) {
                         "\\.conf\\.(all|%s)\\.disable_policy$".formatted(name));
         var off = said.lines().filter(line -> !line.endsWith(" 0")).findFirst();
         if (off.isPresent()) {
-            throw new IOException("the kernel checks no source, for " + off.get());
+            throw new IOException("the kernel does not verify the source of IPsec packets because of the sysctl " + off.get());
         }
     }
 
     /**
-     * Whether nobody has flushed the kernel's states or policies, of which a daemon learns nothing.
+     * Returns whether the canary state and policy still exist. If not, the kernel's XFRM tables were flushed, which the daemon does not notice.
      */
     boolean isIntact() throws IOException {
         var asked =
@@ -111,14 +111,19 @@ record XfrmDevice(Commands host, String name, int id) {
         return host.attempt(Map.of(), asked, List.of("ip", "-batch", "-")).exit() == 0;
     }
 
-    /** Throws where none can be made, and leaves this one alone. */
+    /**
+     * Tests kernel ESP support with a temporary XFRM interface, without affecting this interface.
+     * @throws IOException if the temporary interface cannot be created
+     */
     void tryAnother() throws IOException {
         var scratch = new XfrmDevice(host, name + "-try", id + 0x100);
         scratch.make();
         scratch.remove();
     }
 
-    /** Takes away whatever there is of it; nothing where the kernel has no XFRM. */
+    /**
+     * Removes the XFRM interface with its states and policies. Does nothing if the kernel has no XFRM support.
+     */
     void remove() throws IOException {
         var lines = new ArrayList<String>();
         for (var policy : ours("xfrm", "policy", "list")) {

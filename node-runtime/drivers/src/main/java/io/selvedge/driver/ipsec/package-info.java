@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * IPsec by strongSwan's charon: the daemon as a process of its own, spoken to over VICI. Entry:
- * {@link io.selvedge.driver.ipsec.CharonIpsec}. Knows nothing of plans or records beyond the
- * resources it is given.
+ * Manages IPsec tunnels with strongSwan's IKE daemon, charon, which runs as a separate process and is controlled over VICI. The entry point is {@link io.selvedge.driver.ipsec.CharonIpsec}. This package depends only on the resources passed to it, not on plans or records.
  */
 @NullMarked
 package io.selvedge.driver.ipsec;

@@ -26,14 +26,13 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What keeps an announcement from all but some neighbours. Each datagram has a key of its own, and
- * a seat for each reader: that key, sealed with what the IKE keys of the two make together (ECDH,
- * then HKDF, RFC 5869). So there is no key of a site to lose or to rotate: who gets no seat reads
- * nothing. It proves no more than that a neighbour spoke; who, is proven by the records inside.
- * Immutable.
+ * Encrypts LAN announcements so that only selected neighbors can read them. Immutable.
+ * <p>Each datagram is encrypted with a random key and has one slot per recipient. A slot contains the datagram key, encrypted with a pairwise key derived from the IKE keys of the sender and the recipient (ECDH, then HKDF, RFC 5869). There is therefore no site-wide key that could leak or need rotation. Decryption proves only that a neighbor sent the datagram; the signed records inside identify their authors.
  */
 public final class LanCipher {
-    /** So many readers fit into a datagram that no LAN has to fragment. */
+    /**
+     * The maximum number of recipients per datagram, which keeps datagrams small enough to avoid fragmentation on any LAN.
+     */
     static final int SEATS = 12;
 
     private static final byte[] CONTEXT = "selvedge lan 2".getBytes(StandardCharsets.US_ASCII);
@@ -47,7 +46,9 @@ public final class LanCipher {
     private final Map<IkeKey, Pair> readers;
     private final Map<Long, Pair> byName;
 
-    /** What two nodes, and nobody else, make of their keys: the name of a seat, and its key. */
+    /**
+     * The secret that two nodes derive from their IKE keys: the ID of their recipient slot, and the key that encrypts the slot.
+     */
     private record Pair(long name, SecretKeySpec key) {}
 
     private LanCipher(PrivateKey own, SecureRandom random, Map<IkeKey, Pair> readers) {
@@ -58,12 +59,16 @@ public final class LanCipher {
         readers.values().forEach(pair -> byName.put(pair.name(), pair));
     }
 
-    /** One that nobody reads. */
+    /**
+     * Returns a cipher for this node's private key that has no recipients yet.
+     */
     public static LanCipher of(PrivateKey own, SecureRandom random) {
         return new LanCipher(own, random, Map.of());
     }
 
-    /** For these readers and no others, who may speak as well. */
+    /**
+     * Returns a cipher that encrypts for exactly the given public keys and accepts announcements from their owners.
+     */
     public LanCipher readBy(Collection<IkeKey> keys) {
         var pairs = new HashMap<IkeKey, Pair>();
         for (var key : keys) {
@@ -76,7 +81,9 @@ public final class LanCipher {
         return new LanCipher(own, random, pairs);
     }
 
-    /** As many datagrams as the readers need. */
+    /**
+     * Encrypts an announcement into as many datagrams as are needed to cover all recipients.
+     */
     List<Bytes> seal(Bytes announcement) {
         var pairs = List.copyOf(readers.values());
         var datagrams = new ArrayList<Bytes>();
@@ -111,7 +118,9 @@ public final class LanCipher {
         }
     }
 
-    /** What a neighbour sealed for this node; null when nobody did. */
+    /**
+     * Decrypts a datagram. Returns null if it is invalid or was not encrypted for this node by a known neighbor.
+     */
     @Nullable Bytes open(Bytes datagram) {
         byte[] bytes = datagram.toArray();
         int seats = bytes.length == 0 ? 0 : bytes[0];
@@ -140,7 +149,9 @@ public final class LanCipher {
         }
     }
 
-    /** Null for a key that makes none with the own, as one of another curve. */
+    /**
+     * Derives the secret shared with another node. Returns null if the keys are incompatible, for example because they use different curves.
+     */
     private @Nullable Pair pair(IkeKey other) {
         try {
             var spki = new X509EncodedKeySpec(other.spki().toArray());
@@ -165,7 +176,9 @@ public final class LanCipher {
         return new SecretKeySpec(key, "AES");
     }
 
-    /** AES-GCM (NIST SP 800-38D). */
+    /**
+     * Creates an AES-GCM cipher (NIST SP 800-38D).
+     */
     private static Cipher cipher(int mode, SecretKeySpec key, byte[] nonce, byte[] context)
             throws GeneralSecurityException {
         var cipher = Cipher.getInstance("AES/GCM/NoPadding");

@@ -24,8 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Announcements to and from the LANs of this machine, by IPv4 multicast that no router passes on
- * (RFC 2365, time to live 1). A datagram that cannot be sent is lost, as any may be. Thread-safe.
+ * Sends and receives announcements on the host's LANs, using IPv4 multicast that routers do not forward (RFC 2365, TTL 1). Delivery is best effort, so send errors are only logged. Thread-safe.
  */
 public final class LanSocket implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LanSocket.class);
@@ -47,10 +46,9 @@ public final class LanSocket implements AutoCloseable {
     }
 
     /**
-     * Listens on every device that carries multicast, also on those that come later.
-     *
-     * @param ownDevices not to listen on: those that Selvedge made
-     * @param overheard told what was opened, by a thread of the socket's own
+     * Opens the multicast socket. Each call to {@link #look} joins the group on all multicast-capable devices, including devices that appear later.
+     * @param ownDevices the devices created by Selvedge, which are excluded
+     * @param overheard receives each decrypted announcement on the socket's own thread
      */
     public static LanSocket open(int port, Set<String> ownDevices, Consumer<Bytes> overheard)
             throws IOException {
@@ -74,9 +72,8 @@ public final class LanSocket implements AutoCloseable {
     }
 
     /**
-     * Not after {@link #close}, nor once a thread was interrupted as it announced; nor when a
-     * device that it listens on went or changed. The group cannot be left there, for the JDK names
-     * the device by an address, which may be another's by now: only closing does that.
+     * Returns whether the socket is still usable. It is not usable after {@link #close}, after a thread was interrupted while sending, or after a joined device disappeared or changed.
+     * <p>Only closing the socket can leave the group on such a device, because the JDK identifies the device by an address that may now belong to another device.
      */
     public synchronized boolean isCurrent() throws IOException {
         var present = present();
@@ -85,12 +82,16 @@ public final class LanSocket implements AutoCloseable {
                         .allMatch(each -> present.contains(each.networkInterface()));
     }
 
-    /** From now on seals and opens with this; before the first, nothing is sent or heard. */
+    /**
+     * Sets the cipher for all further announcements. Nothing is sent or received until a cipher is set.
+     */
     public void seal(LanCipher now) {
         seal = now;
     }
 
-    /** Listens on the devices that came up. */
+    /**
+     * Joins the multicast group on devices that have come up since the last call.
+     */
     public synchronized void look() throws IOException {
         for (var device : present()) {
             if (!joined.containsKey(device.getName())) {
@@ -103,17 +104,22 @@ public final class LanSocket implements AutoCloseable {
         return NetworkInterface.networkInterfaces().filter(besides(ownDevices)).toList();
     }
 
-    /** A device that cannot be joined now keeps nobody from the others. */
+    /**
+     * Joins the multicast group on one device. A failure is only logged, so that it does not affect the other devices.
+     */
     private void join(NetworkInterface device) {
         try {
             joined.put(device.getName(), channel.join(group, device));
         } catch (IOException notNow) {
             LOG.atDebug()
                     .addKeyValue("device", device.getName())
-                    .log("not listening yet: {}", notNow.getMessage());
+                    .log("failed to join the LAN multicast group, will retry: {}", notNow.getMessage());
         }
     }
 
+/**
+     * Encrypts an announcement and sends it on every joined device. Does nothing until a cipher is set.
+     */
     public synchronized void announce(Bytes announcement) {
         var sealing = seal;
         if (sealing == null) {
@@ -132,7 +138,7 @@ public final class LanSocket implements AutoCloseable {
             } catch (IOException lost) {
                 LOG.atDebug()
                         .addKeyValue("device", device.getName())
-                        .log("announcement lost: {}", lost.getMessage());
+                        .log("failed to send a LAN announcement: {}", lost.getMessage());
             }
         }
     }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The LAN: multicast by which nodes of a site find each other without the cloud (N6). Moves sealed
- * bytes; whether they are believed is decided where records are.
+ * LAN multicast discovery, which lets the nodes of a site find each other without the cloud. This package only transports encrypted bytes; the replication layer decides whether the records in them are trusted.
  */
 @NullMarked
 package io.selvedge.driver.lan;

@@ -14,15 +14,16 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Service rules in memory. Like a kernel it refuses a change that does not fit what it has. Any
- * thread may call.
+ * An in-memory {@link ServiceTable} for tests and simulation. Like the kernel, it rejects a change that does not match its current content. Thread-safe.
  */
 public final class MemoryServiceTable implements ServiceTable {
     private final Map<Frontend.Entry, List<Frontend.Backend>> standing = new HashMap<>();
     private boolean touched;
     private int failuresLeft;
 
-    /** Where connections go; nowhere when they are refused. */
+    /**
+     * Returns the backends of a Service frontend, or an empty list if connections to the frontend are rejected.
+     */
     public synchronized List<Frontend.Backend> backends(Frontend.Entry entry) {
         return standing.getOrDefault(entry, List.of());
     }
@@ -47,13 +48,13 @@ public final class MemoryServiceTable implements ServiceTable {
         for (var frontend : before) {
             if (!frontend.backends().isEmpty()
                     && !wanted.remove(frontend.entry(), frontend.backends())) {
-                throw new IOException("it does not have " + frontend);
+                throw new IOException("cannot remove a frontend that is not in the service table: " + frontend);
             }
         }
         for (var frontend : after) {
             if (!frontend.backends().isEmpty()
                     && wanted.put(frontend.entry(), frontend.backends()) != null) {
-                throw new IOException("it has another at " + frontend.entry());
+                throw new IOException("the service table already has a frontend at " + frontend.entry());
             }
         }
         return become(wanted);
@@ -77,16 +78,20 @@ public final class MemoryServiceTable implements ServiceTable {
     private void fail() throws IOException {
         if (failuresLeft > 0) {
             failuresLeft--;
-            throw new IOException("this failure was asked for");
+            throw new IOException("injected failure");
         }
     }
 
-    /** Makes the next changes fail, and do nothing. */
+    /**
+     * Makes the given number of upcoming updates fail without changing the table.
+     */
     public synchronized void failNext(int times) {
         failuresLeft = times;
     }
 
-    /** Somebody else takes all away, or the machine is switched off. */
+    /**
+     * Simulates the loss of all Service rules, as after a flush by another program or a reboot.
+     */
     public synchronized void drift() {
         standing.clear();
         touched = true;

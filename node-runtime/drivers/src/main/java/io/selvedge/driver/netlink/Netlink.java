@@ -20,11 +20,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A netlink(7) socket of netfilter, in the network namespace of the thread that opened it. Used by
- * one thread at a time, which it blocks uninterruptibly.
+ * A netlink(7) socket for netfilter, in the network namespace of the thread that opened it. Calls block and cannot be interrupted. Not thread-safe.
  */
 public final class Netlink implements AutoCloseable {
-    /** The group that hears of changes of nftables, as a mask. */
+    /**
+     * The bit mask of the netlink multicast group that receives nftables change notifications.
+     */
     public static final int NFTABLES = 1 << 6;
 
     private static final int NFT_GETTABLE = 10 << 8 | 1;
@@ -42,20 +43,25 @@ public final class Netlink implements AutoCloseable {
     private static final int NETLINK_CAP_ACK = 10;
     private static final int MSG_DONTWAIT = 0x40;
 
-    /** Of sockaddr_nl. */
+    /**
+     * The size of struct sockaddr_nl, in bytes.
+     */
     private static final int ADDRESS_SIZE = 12;
 
-    /** The kernel's are no larger. */
+    /**
+     * The size of the largest netlink datagram that the kernel sends, in bytes.
+     */
     private static final int DATAGRAM_MAX = 32 << 10;
 
-    /** A transaction is one datagram. */
+    /**
+     * The send buffer size in bytes. It is large because a whole nftables transaction must fit into one datagram.
+     */
     private static final int REQUEST_MAX = 256 << 20;
 
     /**
-     * One for all functions, as each shape costs an edge classes: 64-bit Linux passes these in
-     * registers.
+     * A single downcall handle for all libc functions, because each distinct signature generates classes that use memory on an edge node. This works because 64-bit Linux passes all these arguments in registers.
      */
-    @SuppressWarnings("restricted") // nodes are started with native access
+    @SuppressWarnings("restricted") // the JVM is started with native access enabled
     private static final MethodHandle CALL =
             Linker.nativeLinker()
                     .downcallHandle(
@@ -68,25 +74,30 @@ public final class Netlink implements AutoCloseable {
     private final int socket;
     private final int port;
 
-    /** The kernel says no. */
+    /**
+     * Signals that the kernel rejected a netlink request with an error number.
+     */
     public static final class Refused extends IOException {
         private static final int ENOENT = 2;
 
         private final int errno;
 
         private Refused(int errno) {
-            super("the kernel refuses a request over netlink with errno " + errno);
+            super("the kernel rejected a netlink request with errno " + errno);
             this.errno = errno;
         }
 
-        /** Whether it has no such thing. */
+        /**
+         * Returns whether the request failed because the object does not exist (ENOENT).
+         */
         public boolean isAbsence() {
             return errno == ENOENT;
         }
     }
 
     /**
-     * @param groups what it hears unasked; 0 for nothing
+     * Opens a netfilter netlink socket.
+     * @param groups the bit mask of multicast groups to subscribe to, or 0 for none
      */
     public Netlink(int groups) throws IOException {
         socket = call("socket", AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER, 0, 0);
@@ -103,31 +114,30 @@ public final class Netlink implements AutoCloseable {
                         < 0) {
             close();
             throw new IOException(
-                    "the kernel does not tell of nftables: is CAP_NET_ADMIN missing?");
+                    "failed to open a netlink socket for nftables; check that the" + " process has CAP_NET_ADMIN");
         }
         port = buffer.getInt(4);
         option(SOL_SOCKET, SO_SNDBUFFORCE, REQUEST_MAX);
         option(SOL_NETLINK, NETLINK_CAP_ACK, 1);
     }
 
-    /** The sender that the kernel names in its news of what was done through this socket. */
+    /**
+     * Returns this socket's netlink port ID, which the kernel reports as the sender in notifications about changes made through this socket.
+     */
     public int port() {
         return port;
     }
 
     /**
-     * Waits for news, good until the next call; null when some were lost, as more came than were
-     * read.
+     * Blocks until the next notification datagram arrives. The returned buffer is valid until the next call. Returns null if notifications were lost because the receive buffer overflowed.
      */
     public @Nullable ByteBuffer next() {
         return receive(0);
     }
 
     /**
-     * Has a request done, and gives each message of the answer. The kernel does it all within the
-     * calls, so nothing is waited for.
-     *
-     * @param request of which exactly one message asks for a dump or an acknowledgement
+     * Sends a request and passes each reply message to a consumer. Never waits, because the kernel processes the request synchronously within the system calls.
+     * @param request a request in which exactly one message asks for a dump or an acknowledgement
      */
     public void ask(NetlinkRequest request, Consumer<NetlinkMessage> answers) throws IOException {
         try (var arena = Arena.ofConfined()) {
@@ -135,14 +145,15 @@ public final class Netlink implements AutoCloseable {
             MemorySegment.copy(request.array(), 0, bytes, JAVA_BYTE, 0, request.size());
             if (call("send", socket, bytes.address(), request.size(), 0, 0) < 0) {
                 throw new IOException(
-                        "the kernel takes no request of %d bytes over netlink"
+                        "failed to send a netlink request of %d bytes to the kernel"
                                 .formatted(request.size()));
             }
         }
         int errno = 0;
         boolean ended = false;
         boolean torn = false;
-        // Twice: an overrun is told before what was kept.
+        // Stop only at the second failed read, because the kernel reports an overrun before
+        // delivering the queued messages.
         for (int silences = 0; silences < 2; ) {
             var datagram = receive(MSG_DONTWAIT);
             silences += datagram == null ? 1 : 0;
@@ -162,11 +173,13 @@ public final class Netlink implements AutoCloseable {
         }
         if (!ended || torn) {
             throw new IOException(
-                    "the kernel's answer is not whole, as somebody else changes its tables");
+                    "the kernel's netlink reply is incomplete because another" + " program is changing the netfilter tables");
         }
     }
 
-    /** Of nftables: grows by one with each transaction in this network namespace, whose ever. */
+    /**
+     * Returns the nftables generation number, which increases by one with every transaction by any program in this network namespace.
+     */
     public int generation() throws IOException {
         var found = new int[1];
         ask(
@@ -175,7 +188,10 @@ public final class Netlink implements AutoCloseable {
         return found[0];
     }
 
-    /** Of nftables; a family is one of the NFPROTO_ numbers. */
+    /**
+     * Returns whether an nftables table exists.
+     * @param family an NFPROTO_ constant
+     */
     public boolean hasTable(int family, String table) throws IOException {
         return has(
                 new NetlinkRequest()
@@ -183,7 +199,10 @@ public final class Netlink implements AutoCloseable {
                         .text(1, table));
     }
 
-    /** Likewise. */
+    /**
+     * Returns whether an nftables chain exists.
+     * @param family an NFPROTO_ constant
+     */
     public boolean hasChain(int family, String table, String chain) throws IOException {
         return has(
                 new NetlinkRequest()
@@ -192,7 +211,9 @@ public final class Netlink implements AutoCloseable {
                         .text(3, chain));
     }
 
-    /** What the named counters of a table have counted together; it must have no other objects. */
+    /**
+     * Returns the sum of the packet counts of all named counters in an nftables table. The table must have no other stateful objects.
+     */
     public long packets(int family, String table) throws IOException {
         var packets = new long[1];
         ask(
@@ -228,7 +249,9 @@ public final class Netlink implements AutoCloseable {
         return length < 0 ? null : buffer.slice(0, length);
     }
 
-    /** Without it, what needs it fails in its turn. */
+    /**
+     * Sets a socket option. Errors are ignored here, because any operation that depends on the option fails later.
+     */
     private void option(int level, int name, int value) {
         memory.set(JAVA_INT, 0, value);
         var _ = call("setsockopt", socket, level, name, memory.address(), Integer.BYTES);

@@ -9,11 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A message of netfilter, or an attribute of one, as long as the datagram is that it came in. What
- * is cut off counts as absent.
- *
- * @param type of a message, with its subsystem in the upper byte
- * @param head of a message nlmsghdr and nfgenmsg; empty of an attribute
+ * A netfilter netlink message, or one of its attributes. It is a view that is valid only as long as the buffer of its datagram. Truncated parts are treated as absent.
+ * @param type the message or attribute type; a message type has its subsystem in the upper byte
+ * @param head the nlmsghdr and nfgenmsg headers of a message; empty for an attribute
  */
 public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
     static final int HEAD = 20;
@@ -25,7 +23,9 @@ public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
     private static final int TYPE_MASK = 0x3fff;
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-    /** Those of a datagram. */
+    /**
+     * Splits a datagram into its netlink messages.
+     */
     public static List<NetlinkMessage> all(ByteBuffer datagram) {
         var bytes = datagram.slice().order(ByteOrder.nativeOrder());
         var all = new ArrayList<NetlinkMessage>();
@@ -43,7 +43,9 @@ public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
         return all;
     }
 
-    /** The port of who has caused it; 0 for the kernel. */
+    /**
+     * Returns the netlink port ID of the process that caused this message, or 0 for the kernel.
+     */
     public int sender() {
         return head.getInt(12);
     }
@@ -56,7 +58,9 @@ public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
         return type == NLMSG_ERROR || type == NLMSG_DONE;
     }
 
-    /** Of an end; 0 when all went well. */
+    /**
+     * Returns the error number of an NLMSG_ERROR or NLMSG_DONE message, or 0 on success.
+     */
     int errno() {
         return -head.getInt(16);
     }
@@ -65,7 +69,9 @@ public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
         return (head.getChar(6) & NLM_F_DUMP_INTR) != 0;
     }
 
-    /** All attributes within. */
+    /**
+     * Returns the attributes nested directly in this message or attribute.
+     */
     public List<NetlinkMessage> attributes() {
         var all = new ArrayList<NetlinkMessage>();
         for (int at = 0; body.limit() - at >= ATTRIBUTE_HEAD; at += aligned(body.getChar(at))) {
@@ -82,7 +88,9 @@ public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
         return all;
     }
 
-    /** The first of a type within; an empty one where there is none. */
+    /**
+     * Returns the first nested attribute of the given type, or an empty attribute if there is none.
+     */
     public NetlinkMessage get(int attribute) {
         for (var each : attributes()) {
             if (each.type == attribute) {
@@ -98,7 +106,9 @@ public record NetlinkMessage(int type, ByteBuffer head, ByteBuffer body) {
         return bytes;
     }
 
-    /** As netfilter writes them, the most significant byte first. */
+    /**
+     * Returns the payload as a big-endian integer, which is the byte order that netfilter uses.
+     */
     public int number() {
         int number = 0;
         for (int at = 0; at < body.limit(); at++) {

@@ -8,12 +8,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** Messages to netfilter, written one after the other. Owned by one thread. */
+/**
+ * Builds a sequence of netfilter netlink messages in one buffer. Not thread-safe.
+ */
 public final class NetlinkRequest {
     public static final int ACK = 0x4;
     public static final int DUMP = 0x300;
 
-    /** Make it, and fail if it is there. */
+    /**
+     * The flags that create an object and fail if it already exists (NLM_F_CREATE and NLM_F_EXCL).
+     */
     public static final int CREATE = 0x600;
 
     private static final int REQUEST = 0x1;
@@ -24,10 +28,9 @@ public final class NetlinkRequest {
     private int message;
 
     /**
-     * Begins a message.
-     *
-     * @param type with its subsystem in the upper byte
-     * @param resource of the ends of a batch, its subsystem
+     * Starts a new message in the request.
+     * @param type the message type, with its subsystem in the upper byte
+     * @param resource the subsystem ID, for the begin and end messages of a batch
      */
     public NetlinkRequest message(int type, int flags, int family, int resource) {
         room(NetlinkMessage.HEAD);
@@ -41,7 +44,9 @@ public final class NetlinkRequest {
         return grown();
     }
 
-    /** Has the message that was begun last acknowledged. */
+    /**
+     * Requests an acknowledgement for the most recently started message.
+     */
     public NetlinkRequest acknowledged() {
         bytes.putShort(message + 6, (short) (bytes.getShort(message + 6) | ACK));
         return this;
@@ -59,12 +64,16 @@ public final class NetlinkRequest {
         return grown();
     }
 
-    /** An attribute of attributes that were read. */
+    /**
+     * Adds a nested attribute whose content is already encoded, for example because it was read from a reply.
+     */
     public NetlinkRequest nested(int attribute, byte[] within) {
         return put(attribute | NESTED, within);
     }
 
-    /** Begins an attribute that holds those up to its {@link #end}, 64 KiB at most. */
+    /**
+     * Starts a nested attribute that contains all attributes up to the matching {@link #end}. Its size is limited to 64 KiB.
+     */
     public NetlinkRequest begin(int attribute) {
         open.push(bytes.position());
         return nested(attribute, new byte[0]);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 
-/** A netlink socket to netfilter, for what is too much or too frequent to start a program for. */
+/**
+ * A netlink client for netfilter, used for operations that are too large or too frequent to run an external program for.
+ */
 @NullMarked
 package io.selvedge.driver.netlink;
 

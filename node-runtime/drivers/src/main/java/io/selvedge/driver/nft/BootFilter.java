@@ -17,17 +17,19 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The filter with which a machine boots: open between its own pods, and closed whoever its peers
- * are, until the node itself is there and lets pass whom the records name.
- *
+ * The packet filter that a host loads at boot, before the node agent starts. It allows traffic between local pods and blocks traffic with all peers, until the agent installs the filter that allows the authorized peers.
  * @param script one transaction for {@code nft -f}
  */
 public record BootFilter(String script) implements Resource {
-    /** The keys that change only with the settings of the fabric or the node's own grant. */
+    /**
+     * The key prefixes of the filter resources that change only with the fabric settings or with this node's own grant.
+     */
     private static final List<String> GROUND =
             List.of("cluster ", "fabric ", "lan ", "own ", "services ", "underlay ");
 
-    /** That of a plan; nothing without one. */
+    /**
+     * Derives the boot filter from a plan. Returns an empty map if the plan has no packet filter.
+     */
     public static SortedMap<String, Planned<BootFilter>> of(Plan plan) {
         var filter = plan.filter();
         var elements = new TreeSet<Element>();
@@ -36,7 +38,7 @@ public record BootFilter(String script) implements Resource {
                 .filter(each -> each instanceof Pair pair && isWithin(filter, pair))
                 .forEach(each -> Element.of(each).forEach(elements::add));
         for (var kind : GROUND) {
-            // Invariant: '!' follows ' '.
+            // '!' follows ' ' in ASCII, so this range covers all keys with the prefix.
             var end = kind.substring(0, kind.length() - 1) + "!";
             filter.subMap(kind, end)
                     .values()
@@ -46,7 +48,7 @@ public record BootFilter(String script) implements Resource {
         for (var planned : filter.tailMap("skeleton ").values()) {
             if (planned.resource() instanceof Skeleton skeleton) {
                 var rules = new BootFilter(NftScript.replaceTable(skeleton, elements));
-                var why = new Reason("closed from the first second", planned.reason().records());
+                var why = new Reason("the host fails closed from boot", planned.reason().records());
                 boot.put(rules.key(), new Planned<>(rules, why));
             }
             break;
@@ -54,7 +56,9 @@ public record BootFilter(String script) implements Resource {
         return boot;
     }
 
-    /** Pods of this machine, among themselves and with it. */
+    /**
+     * Returns whether both prefixes of an allowed pair are pod CIDRs of this host.
+     */
     private static boolean isWithin(SortedMap<String, Planned<FilterResource>> filter, Pair pair) {
         return filter.containsKey(new OwnPods(pair.source()).key())
                 && filter.containsKey(new OwnPods(pair.destination()).key());

@@ -12,12 +12,18 @@ import java.nio.file.Path;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Keeps the file that is loaded when the machine boots, before any network or pod is there. */
+/**
+ * Reconciles the nftables file that the host loads at boot, before any network or pod is up.
+ */
 public final class BootFilterDriver implements Driver<BootFilter> {
-    /** Its name, in the node's data folder. */
+    /**
+     * The name of the boot filter file in the node's data directory.
+     */
     public static final String FILE = "boot.nft";
 
-    /** More than any script of ours has. */
+    /**
+     * The maximum number of bytes to read from the boot filter file. A generated script is always smaller.
+     */
     private static final int LENGTH_MAX = 16 << 20;
 
     private final Path file;

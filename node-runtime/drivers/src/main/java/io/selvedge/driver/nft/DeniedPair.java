@@ -5,22 +5,27 @@ package io.selvedge.driver.nft;
 import io.selvedge.model.Cidr;
 
 /**
- * Prefixes that may not talk to each other, and tried to: each as long as the pods of a node mostly
- * have one, whatever the pods are.
+ * A source and destination prefix between which the packet filter dropped unauthorized traffic. The prefixes are always /24 for IPv4 and /64 for IPv6, the usual size of a node's pod CIDR.
  */
 public record DeniedPair(Cidr from, Cidr to) {
-    /** Of each family; later ones are not told apart. */
+    /**
+     * The maximum number of denied pairs per address family that are counted individually.
+     */
     static final int COUNTED_MAX = 1024;
 
     private static final int V4_LENGTH = 24;
     private static final int V6_LENGTH = 64;
 
-    /** The set in which the kernel counts those of a family. */
+    /**
+     * Returns the name of the nftables set that counts the denied pairs of an address family.
+     */
     static String set(boolean v6) {
         return v6 ? "strangers6" : "strangers4";
     }
 
-    /** As an element names them: by their first addresses. */
+    /**
+     * Converts an nftables set element, which stores the first address of each prefix, into a denied pair.
+     */
     static DeniedPair of(PrefixTuple element) {
         return new DeniedPair(
                 prefix(element.sides().getFirst()), prefix(element.sides().getLast()));

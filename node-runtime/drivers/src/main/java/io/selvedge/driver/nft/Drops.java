@@ -7,15 +7,18 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the filter dropped so far. */
+/**
+ * Reads the counters of packets dropped by the packet filter.
+ */
 @FunctionalInterface
 public interface Drops {
-    /** By the name of its counter, which says why. */
+    /**
+     * Returns the drop counters keyed by counter name, which identifies the reason for the drop.
+     */
     Map<String, NftCounter> read() throws IOException;
 
     /**
-     * All packets, in the network namespace of this process, without starting another; null when
-     * the kernel does not tell.
+     * Returns the total number of dropped packets in this process's network namespace, or null if the counters cannot be read. Uses netlink and starts no external program.
      */
     static @Nullable Long total() {
         try (var netlink = new Netlink(0)) {
@@ -25,7 +28,9 @@ public interface Drops {
         }
     }
 
-    /** Because its ends may not talk to each other, by who they were; the first so many pairs. */
+    /**
+     * Returns the counters of packets dropped because their source and destination are not allowed to communicate, keyed by prefix pair. Only a limited number of pairs is tracked.
+     */
     default Map<DeniedPair, NftCounter> strangers() throws IOException {
         return Map.of();
     }

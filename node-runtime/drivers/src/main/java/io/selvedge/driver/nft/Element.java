@@ -8,12 +8,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A box of packets in one of our sets: what is planned, or what the kernel holds of it. */
+/**
+ * An element of one of the packet filter's nftables sets, either planned or read from the kernel.
+ */
 record Element(FilterSet set, PrefixTuple box) implements Comparable<Element> {
     private static final Comparator<Element> ORDER =
             Comparator.comparing(Element::set).thenComparing(Element::box);
 
-    /** The element that a resource asks for; none for the skeleton, which is in no set. */
+    /**
+     * Returns the set element for a filter resource. Returns nothing for the skeleton (the chains and rules), which is not in any set.
+     */
     static Stream<Element> of(FilterResource resource) {
         return switch (resource) {
             case FilterResource.Skeleton _ -> Stream.of();
@@ -30,7 +34,9 @@ record Element(FilterSet set, PrefixTuple box) implements Comparable<Element> {
         };
     }
 
-    /** The element that a resource's key speaks of; none for the skeleton's. */
+    /**
+     * Returns the set element for a resource key. Returns nothing for the key of the skeleton (the chains and rules).
+     */
     static Stream<Element> parse(String key) {
         if (key.startsWith("skeleton ")) {
             return Stream.of();
@@ -42,7 +48,7 @@ record Element(FilterSet set, PrefixTuple box) implements Comparable<Element> {
                 return Stream.of(new Element(set, new PrefixTuple(sides)));
             }
         }
-        throw new IllegalArgumentException("no filter resource: " + key);
+        throw new IllegalArgumentException("invalid filter resource key: " + key);
     }
 
     String key() {

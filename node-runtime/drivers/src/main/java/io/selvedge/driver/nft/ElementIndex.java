@@ -12,7 +12,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** Elements, found by what they overlap without looking at all of them. For one thread. */
+/**
+ * An index of filter set elements that finds overlapping elements without scanning all of them. Not thread-safe.
+ */
 final class ElementIndex {
     private final SortedSet<Element> elements = new TreeSet<>();
     private final Map<String, TreeMap<Cidr, TreeMap<Cidr, PrefixTuple>>> bySource = new TreeMap<>();
@@ -31,7 +33,9 @@ final class ElementIndex {
         return elements;
     }
 
-    /** What is left of the element without all that is here. */
+    /**
+     * Returns the parts of an element that no indexed element covers.
+     */
     List<PrefixTuple> uncovered(Element element) {
         var left = new ArrayList<>(List.of(element.box()));
         overlapping(

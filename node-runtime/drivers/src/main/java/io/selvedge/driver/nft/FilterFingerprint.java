@@ -17,12 +17,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers, in a file, what the table looked like just after we made it: any nft prints rules in
- * its own way, so the listing is compared with itself. Without a seal the skeleton counts as
- * missing, which costs one more replacement and no packet.
+ * Stores a fingerprint of the filter table in a file just after the table is written, to detect later changes.
+ * <p>Each nft version prints rules differently, so a listing is compared with an earlier listing rather than with the source script. If the fingerprint is missing, the table is replaced once more, which drops no packets.
  */
 final class FilterFingerprint {
-    /** Changes with every change of our rules, so that a new version replaces those of an old. */
+    /**
+     * A digest of a sample rule set. It changes whenever the rule templates change, so that a new release replaces the rules of an older release.
+     */
     private static final String RULES =
             Digests.sha256Hex(
                     NftScript.replaceTable(
@@ -38,12 +39,16 @@ final class FilterFingerprint {
                                     new TreeSet<>(List.of(IpAddress.parse("10.0.0.1")))),
                             List.of()));
 
-    /** More than its three lines have. */
+    /**
+     * The maximum number of bytes to read from the fingerprint file, which has only three lines.
+     */
     private static final int LENGTH_MAX = 64 * 1024;
 
     private final Path file;
 
-    /** What was written last, should the disk take nothing. */
+    /**
+     * An in-memory copy of the last fingerprint, in case the file could not be written.
+     */
     private @Nullable List<String> written;
 
     FilterFingerprint(Path stateFolder) {
@@ -56,7 +61,9 @@ final class FilterFingerprint {
         AtomicFile.write(file, String.join("\n", line) + "\n");
     }
 
-    /** The key of the skeleton that was sealed, if the table still looks so. */
+    /**
+     * Returns the recorded key of the skeleton (the chains and rules), or empty if the table no longer matches the fingerprint.
+     */
     Optional<String> standing(NftTable table) throws IOException {
         var line =
                 written != null

@@ -7,7 +7,9 @@ import io.selvedge.plan.FilterResource;
 import java.util.List;
 import java.util.Locale;
 
-/** The sets of our table. Each stands twice, once a family. */
+/**
+ * The prefix sets in the packet filter's nftables table. Each set exists once for IPv4 and once for IPv6.
+ */
 enum FilterSet {
     PAIRS(0, 2),
     OWN(1, 1),
@@ -19,7 +21,9 @@ enum FilterSet {
     CLOUD(7, 1),
     OPEN(8, 1);
 
-    /** Its number in the set of covered elements. */
+    /**
+     * The number that identifies this set in the bookkeeping set of covered elements.
+     */
     final int code;
 
     final int sides;
@@ -35,7 +39,7 @@ enum FilterSet {
                 return set;
             }
         }
-        throw new IllegalArgumentException("no set has the number " + code);
+        throw new IllegalArgumentException("unknown filter set code " + code);
     }
 
     FilterResource resource(List<Cidr> cidrs) {
@@ -52,7 +56,9 @@ enum FilterSet {
         };
     }
 
-    /** The name in nft of one family's set. */
+    /**
+     * Returns the nftables name of this set for one address family.
+     */
     String in(boolean v6) {
         return in(v6 ? "6" : "4");
     }

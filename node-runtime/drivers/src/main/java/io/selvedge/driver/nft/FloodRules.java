@@ -12,8 +12,8 @@ import java.util.SequencedMap;
 import java.util.function.Function;
 
 /**
- * The part of {@link NftRules} that finds who sends faster than any honest node. A set that is full
- * ends its rule, so whom it has no room for passes, or has no name.
+ * Generates the nftables chains that rate-limit senders that exceed the rate of any well-behaved node; part of {@link NftRules}.
+ * <p>An update of a full set aborts the rule. A sender that does not fit into a set is therefore not limited, or is dropped without being recorded.
  */
 final class FloodRules {
     /** The name of the sets in which the kernel counts dropped packets per sender for an hour. */
@@ -21,7 +21,9 @@ final class FloodRules {
 
     private FloodRules() {}
 
-    /** Their lines, by their names. */
+    /**
+     * Returns the rules of each rate-limiting chain, keyed by chain name.
+     */
     static SequencedMap<String, List<String>> chains(Skeleton skeleton) {
         var chains = new LinkedHashMap<String, List<String>>();
         chains.put(
@@ -41,7 +43,8 @@ final class FloodRules {
             chains.put("ike_answers", ike(IkeLimit::ofAnswers));
             chains.put(IkeLimit.CHAIN, IkeLimit.WAITING);
             chains.put("ike_requests", ike(IkeLimit::ofRequests));
-            // After the host's firewall, which may go by marks.
+            // Run after the host's firewall, which may depend on the packet mark that this chain
+            // overwrites.
             chains.put(
                     "ike",
                     List.of(

@@ -17,9 +17,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A {@link HostNat} as a table of its own. It lets nothing pass: the filter judges what it has
- * translated.
- *
+ * The nftables table that implements a {@link HostNat}. The table only translates addresses; the packet filter still decides whether the translated packets are allowed.
  * @param script one transaction for {@code nft -f}
  */
 public record HostRules(String script) implements Resource {
@@ -28,8 +26,7 @@ public record HostRules(String script) implements Resource {
     static final String REMOVAL = "table %s {}\ndelete table %1$s\n".formatted(TABLE);
 
     /**
-     * Packets that would leave with a source that edges do not know: first those that kube-proxy
-     * has marked to masquerade.
+     * The nftables matches for packets that would leave with a non-pod source address, which edges do not know. The first matches packets that kube-proxy has marked for masquerading.
      */
     private static final List<String> OF_NO_POD =
             List.of(
@@ -37,7 +34,9 @@ public record HostRules(String script) implements Resource {
                     "IP saddr != @pods_IP fib saddr type local",
                     "IP saddr != @pods_IP ct status dnat");
 
-    /** Those of a plan; none where nothing is translated. */
+    /**
+     * Derives the host NAT rules from a plan. Returns an empty map if nothing needs to be translated.
+     */
     public static SortedMap<String, Planned<HostRules>> of(Plan plan) {
         var hosts = plan.cloud().hosts();
         var planned = new TreeMap<String, Planned<HostRules>>();
@@ -58,7 +57,7 @@ public record HostRules(String script) implements Resource {
             planned.put(
                     rules.key(),
                     new Planned<>(
-                            rules, new Reason("hosts are reached by their gateways", List.of())));
+                            rules, new Reason("hosts are reached through their pod gateway addresses", List.of())));
         }
         return planned;
     }
@@ -69,8 +68,7 @@ public record HostRules(String script) implements Resource {
     }
 
     /**
-     * After kube-proxy has had its say on where a packet goes, and before it has on where it is
-     * from.
+     * Renders the sets and chains of one address family. The DNAT chain runs after kube-proxy's DNAT, and the SNAT chain runs before kube-proxy's SNAT.
      */
     private static String family(HostNat hosts, String tunnels, boolean v6) {
         var ip = v6 ? "ip6" : "ip";
@@ -92,8 +90,8 @@ public record HostRules(String script) implements Resource {
                             "%s daddr @far_%1$s %s snat %1$s to %s;"
                                     .formatted(ip, whose.replace("IP", ip), sender));
                 }
-                // Flannel masquerades all that passes through a node; the first translation is the
-                // only one.
+                // Flannel masquerades all forwarded traffic. Only the first SNAT applies, so a
+                // no-op SNAT preserves the source.
                 for (var through :
                         List.of("oifname " + tunnels, "IP saddr @far_IP IP daddr @pods_IP")) {
                     leaving.append(
@@ -101,7 +99,8 @@ public record HostRules(String script) implements Resource {
                                     .formatted(through)
                                     .replace("IP", ip));
                 }
-                // By a NodePort here, an edge would come to another as the cloud does.
+                // Without this rule, an edge could use a NodePort on this node to reach another
+                // edge with the cloud's source address.
                 passing.append(
                         "chain passing_%s { type filter hook forward priority filter; %1$s saddr @far_%1$s %1$s daddr @far_%1$s ct status dnat drop; }"
                                 .formatted(ip));

@@ -17,9 +17,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Keeps the table of {@link HostRules}, which is replaced as a whole: connections keep what they
- * were translated to. A file remembers how nft listed it then; without that there is no table, and
- * nft is not asked.
+ * Reconciles the nftables table of {@link HostRules} by replacing the whole table. Existing connections retain their translations.
+ * <p>A fingerprint file records how nft listed the table after it was written. If that file does not exist, the table is assumed to be absent and nft is not run.
  */
 public final class HostRulesDriver implements Driver<HostRules> {
 

@@ -9,35 +9,38 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * How often a hub answers a request of IKE at once to one address and port, and so to one node,
- * however many share its NAT. Anybody can claim to send from there. So what counts are answers,
- * which take a key; and a request above the limit is only made to wait, until it is repeated.
- * Offsets are bits from the UDP header on (RFC 7296, 3.1; RFC 3948, 2.2).
+ * The rate limits for IKE exchanges on a cloud node, per remote address and port. Nodes that share a NAT are thus limited separately.
+ * <p>Source addresses can be spoofed, so the limits count responses, which are sent only to a peer that has a key. A request above the limit is only delayed: it is dropped until it is retransmitted. Offsets in the rules are in bits from the start of the UDP header (RFC 7296, 3.1; RFC 3948, 2.2).
  */
 enum IkeLimit {
     /**
-     * A tunnel that comes and goes costs routes, records and reports: a tenth of a second and more.
+     * The limit for IKE_AUTH exchanges. Each tunnel that goes up and down costs 100 ms or more for updating routes, records and reports.
      */
     AUTH(35, FloodLimits.IKE_AUTH),
 
-    /** New children, and new keys. */
+    /**
+     * The limit for CREATE_CHILD_SA exchanges, which create and rekey SAs.
+     */
     CHILD(36, FloodLimits.IKE_CHILD),
 
     INFORMATIONAL(37, FloodLimits.IKE_INFORMATIONAL);
 
-    /** Our daemons repeat a request after 1 and 2.4 s, and a node begins anew after some 5. */
+    /**
+     * The time in seconds for which a throttled IKE request is dropped. Selvedge's daemons retransmit after 1 s and 2.4 s, and a node starts over after about 5 s.
+     */
     static final int WAIT_SECONDS = 2;
 
     static final int REMEMBERED_SECONDS = 30;
 
-    /** For so long after an answer too many, requests wait. */
+    /**
+     * The time in seconds for which a peer's IKE requests are delayed after it exceeds a limit.
+     */
     static final int HASTY_SECONDS = 8;
 
     static final String CHAIN = "ike_waiting";
 
     /**
-     * That chain, which knows a request again, by four of its encrypted bytes. These pass through
-     * the packet's mark, so that any nft(8) knows the type of the sets.
+     * The rules of the chain that delays IKE requests. The chain recognizes a retransmission by four of its encrypted bytes, which are copied to the packet mark so that every nft(8) version supports the type of the sets.
      */
     static final List<String> WAITING =
             List.of(
@@ -46,7 +49,9 @@ enum IkeLimit {
                     "meta mark @waiting counter name \"ike_dropped\" drop",
                     "meta mark set 0");
 
-    /** Longer than an answer that refuses a stranger, and shorter than one with a signature. */
+    /**
+     * The UDP length in bytes that separates IKE_AUTH responses: a rejection of an unauthorized peer is shorter, and a response with a signature is longer.
+     */
     private static final int REFUSAL_MAX = 128;
 
     private static final int RESPONSE = 0x20;
@@ -64,20 +69,24 @@ enum IkeLimit {
         return "ike" + name().toLowerCase(Locale.ROOT);
     }
 
-    /** Likewise, of those who are above the limit. */
+    /**
+     * Returns the name, without the address family suffix, of the nftables set of senders that have exceeded this limit.
+     */
     String exceeded() {
         return "hasty" + name().toLowerCase(Locale.ROOT);
     }
 
     /**
-     * Matches IKE, and no ESP, at the daemons' ports; {@code side} is {@code sport} or {@code
-     * dport}.
+     * Returns an nftables match for IKE packets, but not ESP packets, on the ports of the IKE daemons.
+     * @param side either {@code sport} or {@code dport}
      */
     static String ike(String side) {
         return "meta l4proto udp @th,64,32 0 udp %s { 4500, %s }".formatted(side, IkeWorker.PORTS);
     }
 
-    /** For {@link NftRules#families}, as is the next. */
+    /**
+     * Returns the rule that counts IKE responses against this limit, as a template for {@link NftRules#families}.
+     */
     String ofAnswers() {
         return "%s%s update @%sN { IP daddr . udp dport limit rate over %d/minute burst %d packets } update @%sN { IP daddr . udp dport }"
                 .formatted(
@@ -89,6 +98,9 @@ enum IkeLimit {
                         exceeded());
     }
 
+/**
+     * Returns the rule that delays IKE requests from senders above this limit, as a template for {@link NftRules#families}.
+     */
     String ofRequests() {
         return "%s IP saddr . udp sport @%sN goto %s".formatted(header(0), exceeded(), CHAIN);
     }

@@ -9,9 +9,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * How planned elements, which may overlap, are kept in interval sets, whose elements may not: the
- * standing ones match the same packets and do not overlap; the covered ones are planned but do not
- * stand by themselves, and are written down beside, so that they can be read back.
+ * Maps planned filter elements, which may overlap, to nftables interval sets, which do not allow overlapping elements.
+ * @param installed the non-overlapping elements that are installed, which match the same packets as the planned elements
+ * @param covered the planned elements that overlap other elements and are not installed as they are; they are recorded in a separate set so that the plan can be read back
  */
 record IntervalCover(SortedSet<Element> standing, SortedSet<Element> covered) {
     private static final Comparator<Element> WIDEST_FIRST =
@@ -34,8 +34,7 @@ record IntervalCover(SortedSet<Element> standing, SortedSet<Element> covered) {
     }
 
     /**
-     * What must have been planned for this to stand. A covered element of which somebody took a
-     * part away is not among it, and its other parts are, as if they had been planned.
+     * Reconstructs the planned elements from the kernel state. If part of a covered element was removed, that element is omitted and its remaining parts are returned as separate elements.
      */
     SortedSet<Element> planned() {
         var index = new ElementIndex();

@@ -2,5 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.driver.nft;
 
-/** How much a named counter has seen since the table was first made. */
+/**
+ * The packets and bytes that a named nftables counter has counted since the table was first created.
+ */
 public record NftCounter(long packets, long bytes) {}

@@ -18,10 +18,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table {@code inet selvedge}, through nft(8). Each apply is one transaction: elements change
- * one by one, the chains only as a whole, with the elements and without a gap.
- *
- * <p>What was dropped may be read by any thread.
+ * Reconciles the packet filter table {@code inet selvedge} through nft(8).
+ * <p>Each diff is applied as one transaction. Set elements are updated individually. A change to the chains replaces the whole table atomically, so the filter is never absent. The drop counters may be read from any thread.
  */
 public final class NftDriver implements Driver<FilterResource>, Drops {
     private static final List<String> LIST =
@@ -30,13 +28,17 @@ public final class NftDriver implements Driver<FilterResource>, Drops {
     private static final List<String> COUNT =
             List.of("nft", "-j", "list", "counters", "table", "inet", "selvedge");
 
-    /** The key of chains that are not as we made them, or whose making was not recorded. */
+    /**
+     * The resource key reported when the chains do not match their fingerprint, or no fingerprint was recorded.
+     */
     private static final String ALTERED = "skeleton altered";
 
     private final Commands commands;
     private final FilterFingerprint seal;
 
-    /** What a difference that comes next was found from: to list thousands takes half a second. */
+    /**
+     * The table read by the last call to {@link #observe}. The next diff reuses it, because listing thousands of elements takes half a second.
+     */
     private @Nullable NftTable observed;
 
     public NftDriver(Commands commands, Path stateFolder) {
@@ -87,13 +89,15 @@ public final class NftDriver implements Driver<FilterResource>, Drops {
             change(table.get(), planned);
         } else if (table.isPresent() && table.get().hasChains()) {
             throw new IOException(
-                    "somebody else is changing table inet selvedge; observe again and retry");
+                    "another program is modifying the nftables table inet selvedge;" + " the update must be retried");
         } else {
             replace(table, null, planned);
         }
     }
 
-    /** Empty while there is no table. */
+    /**
+     * Returns the drop counters by name, or an empty map if the filter table does not exist.
+     */
     @Override
     public Map<String, NftCounter> read() throws IOException {
         return list(COUNT).map(NftTable::counters).orElse(Map.of());

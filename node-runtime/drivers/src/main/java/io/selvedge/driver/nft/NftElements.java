@@ -11,11 +11,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Reads the elements of a set from nft's JSON, prefixes and ranges and single addresses. */
+/**
+ * Parses set elements from the JSON output of nft, including prefixes, address ranges and single addresses.
+ */
 final class NftElements {
     private NftElements() {}
 
-    /** The boxes of an element; several where somebody added a range that is no prefix. */
+    /**
+     * Returns the prefix tuples of a set element. There are several if another program added a range that is not a single prefix.
+     */
     static List<PrefixTuple> boxes(Object element) {
         var boxes = new ArrayList<List<Cidr>>(List.of(List.of()));
         for (Object side : sides(element)) {
@@ -32,7 +36,9 @@ final class NftElements {
         return boxes.stream().map(PrefixTuple::new).toList();
     }
 
-    /** An element of the set of covered elements: set, then address and length of each side. */
+    /**
+     * Parses an entry of the bookkeeping set of covered elements, which consists of the set code followed by the address and length of each prefix.
+     */
     static Element covered(Object element) {
         var part = sides(element).stream().map(Object::toString).toList();
         var set = FilterSet.of(Integer.parseInt(part.getFirst()));
@@ -67,7 +73,9 @@ final class NftElements {
         return List.of(IpAddress.parse(side.toString()).asCidr());
     }
 
-    /** The fewest prefixes that make up the range. */
+    /**
+     * Returns the smallest list of prefixes that exactly covers an address range.
+     */
     private static List<Cidr> prefixes(IpAddress first, IpAddress last) {
         var prefixes = new ArrayList<Cidr>();
         var end = last.toBigInteger();

@@ -14,12 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells when packets fare ill. The kernel says so by itself, for a quota that is used up, so it
- * costs nothing while all is well. Each is a table of its own: on a kernel without quotas there is
- * none, and others have to notice.
+ * Detects signs of packet loss with nftables quotas. The kernel sends a notification when a quota is depleted, so no polling is needed while traffic is healthy.
+ * <p>Each alarm has its own table. On a kernel without quota support the alarm is unavailable, and other checks must detect the problem.
  */
 public enum NftQuotaAlarm {
-    /** A pod begins to talk TCP through a tunnel, and sends its first packet again. */
+    /**
+     * Fires when a pod retransmits the SYN of a TCP connection through a tunnel.
+     */
     UNANSWERED(
             "selvedge-unanswered",
             """
@@ -31,9 +32,8 @@ public enum NftQuotaAlarm {
             List.of()),
 
     /**
-     * A ping is to be relayed from tunnel to tunnel, and the last of its ends never left. From then
-     * on these are traced, until one does. Not before: while any rule may trace, the kernel
-     * prepares for it in every chain of the machine.
+     * Fires when a ping is relayed between tunnels and the previous ping between the same addresses never left this host.
+     * <p>Such pings are then traced until one leaves. The trace rule is added only after the alarm fires, because any trace rule adds overhead to every chain on the host.
      */
     UNRELAYED(
             "selvedge-unrelayed",
@@ -64,16 +64,22 @@ public enum NftQuotaAlarm {
 
     private static final Logger LOG = LoggerFactory.getLogger(NftQuotaAlarm.class);
 
-    /** At least between two signs: pods may ask for what is not there, again and again. */
+    /**
+     * The minimum interval between two alarms, because pods may repeatedly connect to destinations that do not exist.
+     */
     private static final Duration REST = Duration.ofSeconds(30);
 
-    /** Before the table is made anew: whoever took it may not be done yet. */
+    /**
+     * The delay before the alarm's table is recreated, because the program that deleted it may still be making changes.
+     */
     private static final Duration SETTLING = Duration.ofSeconds(5);
 
     private final String name;
     private final String chains;
 
-    /** The script of the rules that come once it has tripped. */
+    /**
+     * The nft script that inserts additional rules after the alarm has fired.
+     */
     private final String tripped;
 
     NftQuotaAlarm(String name, String chains, List<String> tripped) {
@@ -85,20 +91,23 @@ public enum NftQuotaAlarm {
         this.chains = chains;
     }
 
-    /** With its family, as nft(8) takes both. */
+    /**
+     * Returns the family and name of the alarm's table, in nft(8) syntax.
+     */
     public String table() {
         return "inet " + name;
     }
 
-    /** The name alone, by which the kernel tells of its quota. */
+    /**
+     * Returns the name of the alarm's table without the family, as it appears in the kernel's quota notifications.
+     */
     public String tableName() {
         return name;
     }
 
     /**
-     * Has the kernel watch, soon.
-     *
-     * @param listener run in a thread of its own; until it returns, the table stays as it is
+     * Arms the alarm by installing its table after a short delay.
+     * @param listener runs on its own thread when the alarm fires; the table is not reset until the listener returns
      */
     public Stretched stretch(Commands commands, Runnable listener) {
         var wire = new Stretched(commands, listener);
@@ -106,7 +115,9 @@ public enum NftQuotaAlarm {
         return wire;
     }
 
-    /** One on a machine. Thread-safe. */
+    /**
+     * A quota alarm that has been armed on a host. Thread-safe.
+     */
     public final class Stretched {
         private final Commands commands;
         private final Runnable listener;
@@ -119,7 +130,9 @@ public enum NftQuotaAlarm {
             this.listener = listener;
         }
 
-        /** The kernel has said that the quota is used up. */
+        /**
+         * Fires the alarm. Call this when the kernel reports that the alarm's quota is depleted.
+         */
         public void trip() {
             if (tells.compareAndSet(false, true)) {
                 Thread.ofVirtual().name(name).start(this::tell);
@@ -138,7 +151,9 @@ public enum NftQuotaAlarm {
             }
         }
 
-        /** Has the table made anew, soon: somebody may have taken it. */
+        /**
+         * Schedules the alarm's table to be recreated, for example because another program may have deleted it.
+         */
         public void renew() {
             if (rests.compareAndSet(false, true)) {
                 long pause = Math.max(restsUntil - System.nanoTime(), SETTLING.toNanos());
@@ -173,7 +188,7 @@ public enum NftQuotaAlarm {
             try {
                 commands.run(script, "nft", "-f", "-");
             } catch (IOException failed) {
-                LOG.atInfo().log("this node does without {}: {}", name, failed.getMessage());
+                LOG.atInfo().log("failed to install the optional nftables table {}, continuing" + " without it: {}", name, failed.getMessage());
             }
         }
     }

@@ -15,12 +15,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The chains of our table, as text for nft(8). Protected are cluster, fabric and service prefixes;
- * packets of others pass. No rule trusts an established connection between protected addresses, so
- * that a pair that goes stops its connections at once.
+ * Renders the chains of the packet filter table as nft(8) text.
+ * <p>The filter protects the cluster, fabric and Service prefixes, and lets other traffic pass. No rule accepts traffic between protected addresses just because a connection is established, so removing an allowed pair cuts its connections immediately.
  */
 final class NftRules {
-    /** What is dropped, by reason, in the order in which nft lists them. */
+    /**
+     * The names of the drop counters, one per reason, in the order in which nft lists them.
+     */
     static final List<String> COUNTERS =
             List.of(
                     "clear_dropped",
@@ -34,14 +35,14 @@ final class NftRules {
     private static final List<FilterSet> PROTECTED =
             List.of(FilterSet.CLUSTER, FilterSet.FABRIC, FilterSet.SERVICES);
 
-    /** A kernel without XFRM knows no {@code rt ipsec}. */
+    /**
+     * Whether the kernel supports XFRM, which the {@code rt ipsec} match requires.
+     */
     private static final boolean XFRM =
             Files.exists(Path.of("/proc/sys/net/core/xfrm_acq_expires"));
 
     /**
-     * The mark of what was given to a tunnel's device. From an XFRM interface it passes postrouting
-     * again before it is encrypted, with the uplink for its device, as does what somebody else's
-     * VPN takes.
+     * The packet mark for packets that were routed to a tunnel device. After an XFRM interface, a packet traverses postrouting again before it is encrypted, with the uplink as its output device. The mark distinguishes it from a packet captured by a foreign VPN.
      */
     private static final String TUNNELLED = "0x800";
 
@@ -124,7 +125,7 @@ final class NftRules {
         }
         output.add("oifname \"lo\" accept");
         if (!skeleton.localDevices().isEmpty()) {
-            // A bridge reports its multicast groups from whatever address it has.
+            // A bridge sends multicast membership reports from any of its addresses.
             output.add("oifname " + local + " ip daddr 224.0.0.0/24 accept");
             output.add("oifname " + local + " ip6 daddr ff02::/16 accept");
         }
@@ -141,8 +142,7 @@ final class NftRules {
     }
 
     /**
-     * Rules that let pass at once what nothing after them would drop, for these of its addresses
-     * are not protected: ESP, above all. Prefixes in a rule cost a fraction of those in a set.
+     * Returns fast-path rules that accept packets whose addresses are outside the protected prefixes, mainly ESP packets. No later rule would drop these packets. The prefixes are inlined because that is much cheaper than a set lookup.
      */
     private List<String> outside(String condition, String... sides) {
         var lines = new ArrayList<String>();
@@ -165,14 +165,15 @@ final class NftRules {
         return lines;
     }
 
-    /** What came for the gateway and was given to the host's own address is judged as it came. */
+    /**
+     * Renders the chain that checks packets translated from the pod gateway to the host's own address, using their original addresses.
+     */
     private void host() {
         chain("host", "", family("ct original IP saddr . ct original IP daddr @pairsN accept"));
     }
 
     /**
-     * What a service has translated is judged as it is on the wire. A first packet has yet to get
-     * its source, without which no tunnel takes it, and is judged by the other end alone.
+     * Renders the chain that checks Service traffic by its translated addresses, as they appear on the wire. The first packet of a connection has not yet had the SNAT that a tunnel requires, so it is checked by its destination only.
      */
     private void served() {
         var tunnels = names(skeleton.tunnelDevices());
@@ -191,7 +192,9 @@ final class NftRules {
         chain("served", "", lines.toArray(String[]::new));
     }
 
-    /** The host's own network, where its addresses are among the protected ones. */
+    /**
+     * Renders the chain that accepts traffic on the host's underlay network where that network overlaps the protected prefixes.
+     */
     private void near() {
         var lines = new ArrayList<String>();
         families("IP saddr @underlayN IP daddr @underlayN accept", lines);
@@ -200,7 +203,9 @@ final class NftRules {
         chain("near", "", lines.toArray(String[]::new));
     }
 
-    /** Own pods may talk to what is not protected, which answers, and reaches published ports. */
+    /**
+     * Renders the main policy chain. In addition to the allowed pairs, it lets local pods connect to unprotected addresses, and lets unprotected addresses reply and reach published ports.
+     */
     private void judge() {
         var lines = new ArrayList<String>();
         lines.add(
@@ -230,8 +235,7 @@ final class NftRules {
     }
 
     /**
-     * Where packets end whose ends may not talk to each other: counted by their prefixes, too,
-     * while there is room. A set that is full ends its rule and not the chain, so all are dropped.
+     * Renders the chain that drops packets between addresses that may not communicate, and counts them by prefix pair. A full set aborts only the counting rule, so the packet is always dropped.
      */
     private void strangers() {
         chain(
@@ -244,7 +248,9 @@ final class NftRules {
                 "counter name \"pair_dropped\" drop");
     }
 
-    /** Between fabric addresses; an answer of a TCP port never opens a connection. */
+    /**
+     * Renders the chain that accepts control traffic between fabric addresses. A packet from an allowed TCP source port cannot open a new connection.
+     */
     private void fabric() {
         var lines = new ArrayList<String>();
         lines.add("udp dport " + skeleton.controlPort() + " accept");
@@ -263,7 +269,9 @@ final class NftRules {
         lines.add("tcp sport " + port + " tcp flags & (fin | syn | rst | ack) != syn accept");
     }
 
-    /** Before any translation: who may claim a protected address, by where the packet came from. */
+    /**
+     * Renders the anti-spoofing chains, which run before NAT and check protected addresses against the input device.
+     */
     private void spoof() {
         var lines =
                 new ArrayList<>(byName("iifname", skeleton.tunnelDevices(), "goto spoof_tunnel"));
@@ -278,8 +286,8 @@ final class NftRules {
                 new ArrayList<>(
                         List.of(family("IP saddr @ownN counter name \"spoof_dropped\" drop")));
         if (skeleton.oneWay()) {
-            // Of a connection that it sees one direction of, the kernel calls all invalid, and
-            // kube-proxy drops that.
+            // Conntrack marks a connection as invalid if it sees only one direction, and kube-proxy
+            // drops invalid packets.
             skeleton.tunnelDevices()
                     .forEach(device ->
                             tunnelled.add(
@@ -300,7 +308,9 @@ final class NftRules {
                 lines.toArray(String[]::new));
     }
 
-    /** After all translation: the last look at where a packet to a protected address leaves. */
+    /**
+     * Renders the chain that runs after all NAT and drops packets to protected addresses that would leave the host unencrypted.
+     */
     private void backstop() {
         var lines = outside("", "daddr");
         families("IP daddr @servicesN counter name \"service_dropped\" drop", lines);
@@ -336,7 +346,7 @@ final class NftRules {
     }
 
     /**
-     * TCP learns from its first packet what passes the tunnel, whether or not ICMP comes through.
+     * Returns the rule that clamps the TCP MSS to the tunnel MTU, so that TCP works even if ICMP is blocked.
      */
     private String clamp() {
         return "tcp flags syn oifname %s tcp option maxseg size set rt mtu"
@@ -344,8 +354,7 @@ final class NftRules {
     }
 
     /**
-     * Before the connection is noted, so that the host's firewall opens for the IKE daemon as the
-     * NAT does.
+     * Renders the chain that rewrites the source port of STUN requests and hole-punching packets to 4500. It runs before conntrack, so the host's firewall opens for the IKE daemon's port just as the NAT does.
      */
     private void standIn() {
         var from = "udp sport " + HostConfig.STAND_IN_PORT;
@@ -357,12 +366,16 @@ final class NftRules {
                 from + " udp length 9 @th,64,8 0xff udp sport set 4500");
     }
 
-    /** A STUN message of a type, by that and the magic cookie (RFC 8489, 5). */
+    /**
+     * Returns an nftables match for a STUN message, based on its type and magic cookie (RFC 8489, 5).
+     */
     private static String stun(String type) {
         return "@th,64,16 %s @th,96,32 0x2112a442".formatted(type);
     }
 
-    /** For the way that all packets take: a name in a rule costs less than one in a set. */
+    /**
+     * Returns one rule per device name. This is used on the hot path, where comparing names directly is cheaper than a set lookup.
+     */
     private static List<String> byName(String side, Collection<String> devices, String verdict) {
         return devices.stream()
                 .map(each -> "%s \"%s\" %s".formatted(side, device(each), verdict))
@@ -412,7 +425,7 @@ final class NftRules {
 
     private static String device(String name) {
         if (!DEVICE.matcher(name).matches()) {
-            throw new IllegalArgumentException("'" + name + "' is not a device name");
+            throw new IllegalArgumentException("invalid network device name '" + name + "'");
         }
         return name;
     }

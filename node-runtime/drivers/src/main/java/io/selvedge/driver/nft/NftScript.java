@@ -16,7 +16,9 @@ import java.util.function.ObjIntConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Texts for {@code nft -f -}; each is one transaction, which the kernel takes whole or not. */
+/**
+ * Generates scripts for {@code nft -f -} that create, update or delete the packet filter table. Each script is one atomic transaction.
+ */
 final class NftScript {
     static final String TABLE = "inet selvedge";
     static final SortedSet<String> SETS = new TreeSet<>();
@@ -37,7 +39,9 @@ final class NftScript {
 
     private NftScript() {}
 
-    /** The set in which covered elements of a family are written down; no rule looks at it. */
+    /**
+     * Returns the name of the bookkeeping set that records the covered elements of an address family (see {@link IntervalCover}). No rule refers to this set.
+     */
     static String covered(boolean v6) {
         return v6 ? "covered6" : "covered4";
     }
@@ -55,13 +59,17 @@ final class NftScript {
         return "add table " + TABLE + "\ndelete table " + TABLE + "\n";
     }
 
-    /** Everything anew, whatever was there, with nothing counted yet. */
+    /**
+     * Returns a script that replaces the whole filter table, with all counters at zero.
+     */
     static String replaceTable(
             FilterResource.@Nullable Skeleton skeleton, Collection<Element> planned) {
         return replaceTable(skeleton, planned, Map.of(), Map.of());
     }
 
-    /** Everything anew, whatever was there; what was counted goes on. */
+    /**
+     * Returns a script that replaces the whole filter table and preserves the given counter values.
+     */
     static String replaceTable(
             FilterResource.@Nullable Skeleton skeleton,
             Collection<Element> planned,
@@ -103,8 +111,7 @@ final class NftScript {
     }
 
     /**
-     * As every nft(8) of a host can list it, whichever wrote it: an image has another than its
-     * host.
+     * Returns the key declaration for a set of addresses, in a form that every nft(8) version can list. This matters because the container image and the host can have different nft versions.
      */
     static String addressKey(boolean v6) {
         return v6 ? "typeof ip6 saddr" : "typeof ip saddr";
@@ -150,8 +157,8 @@ final class NftScript {
     }
 
     /**
-     * From what stands to what is planned, element by element; sets of single prefixes are small
-     * and written anew, and so is what somebody reshaped. Empty if nothing changes.
+     * Returns a script that updates the filter sets to the planned elements, or an empty string if nothing changes.
+     * <p>Pairs are updated individually. Sets of single prefixes are small and are rewritten completely, as are sets to which another program added address ranges.
      */
     static String change(NftTable table, Collection<Element> planned) {
         var text = new StringBuilder();

@@ -16,13 +16,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Our table as {@code nft -j list table} prints it.
- *
- * @param sets names of the sets there are
- * @param reshaped names of sets in which somebody put ranges that are no prefixes
- * @param strangers whose packets were dropped; only where counts are listed
- * @param hasChains whether anything judges packets
- * @param fingerprint of all but elements, handles and counts
+ * The packet filter table, parsed from the output of {@code nft -j list table}.
+ * @param sets the names of the existing sets
+ * @param reshaped the names of sets to which another program added ranges that are not prefixes
+ * @param deniedPairs the drop counters per denied prefix pair; present only if the listing includes counters
+ * @param hasChains whether the table has any chains, and thus filters packets
+ * @param fingerprint a digest of the table without its elements, handles and counter values
  */
 record NftTable(
         IntervalCover cover,
@@ -45,7 +44,9 @@ record NftTable(
         return reader.table();
     }
 
-    /** Whether all our sets are there, so that elements can be added and deleted. */
+    /**
+     * Returns whether all managed sets exist, so that elements can be added and deleted incrementally.
+     */
     boolean isComplete() {
         return sets.containsAll(NftScript.SETS);
     }
@@ -73,7 +74,7 @@ record NftTable(
                 case "set" -> {
                     sets.add(name);
                     elements(name, kept.remove("elem"));
-                    kept.remove("count"); // newer versions of nft(8) tell how full a set is
+                    kept.remove("count"); // newer nft(8) versions list the number of elements
                 }
                 case "counter" ->
                         counters.put(

@@ -23,12 +23,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows packets through all chains of this machine, whoever made them, by the tracing of
- * nftables: those between chosen addresses, and the messages of IKE. It touches no table but one of
- * its own, which is gone afterwards.
+ * Traces packets through all nftables chains on the host, including foreign chains, to find where they are dropped. It traces packets between selected addresses as well as IKE messages. It uses a temporary table and changes no other table.
  */
 public final class PacketTrace {
-    /** Made anew by each trace, so one that a killed process left goes with the next. */
+    /**
+     * The temporary nftables table for tracing. Each trace recreates it, which also cleans up after a killed process.
+     */
     public static final String TABLE = "inet selvedge-trace";
 
     private static final String FORWARDED = "forwarded";
@@ -36,13 +36,19 @@ public final class PacketTrace {
     private static final String TAKEN = "taken";
     private static final Duration FOLLOWED = Duration.ofMillis(1_500);
 
-    /** What nft(8) takes to listen; packets go on for longer. */
+    /**
+     * The time that nft(8) needs to start listening for trace events, after which packets are sent.
+     */
     private static final long LISTENS_NANOS = 200_000_000;
 
-    /** Enough to see how packets fare, whoever sends how many: each is told of in many lines. */
+    /**
+     * The rule suffix that enables tracing. It is rate-limited because each traced packet produces many lines of output.
+     */
     private static final String TRACED = " limit rate 50/second meta nftrace set 1";
 
-    /** Of the packets between IKE daemons those that are no ESP, by the marker of RFC 3948. */
+    /**
+     * The rules that trace IKE packets but not ESP packets, which are distinguished by the non-ESP marker (RFC 3948).
+     */
     private static final String IKE =
             Stream.of("dport", "sport")
                     .flatMap(end ->
@@ -53,11 +59,15 @@ public final class PacketTrace {
                     .map(each -> each + TRACED)
                     .collect(Collectors.joining("\n"));
 
-    /** Neighbour discovery (RFC 4861), which a firewall of IPv6 can drop, unlike ARP. */
+    /**
+     * The rule that traces IPv6 neighbor discovery (RFC 4861), which an IP firewall can drop, unlike ARP.
+     */
     private static final String DISCOVERY =
             "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert }" + TRACED;
 
-    /** One line of {@code nft monitor trace}: the packet's number, the chain, what it did. */
+    /**
+     * Matches one line of {@code nft monitor trace}. The groups are the trace ID, family, table, chain, event type and details.
+     */
     private static final Pattern LINE =
             Pattern.compile("trace id (\\w+) (\\w+) (\\S+) (\\S+) (packet:|rule|policy) ?(.*)");
 
@@ -81,18 +91,20 @@ public final class PacketTrace {
         this.commands = commands;
     }
 
-    /** What goes from one address to another. */
+    /**
+     * The traffic from one IP address to another.
+     */
     public record Flow(IpAddress from, IpAddress to) {
-        /** What goes the other way. */
+        /**
+         * Returns the flow in the opposite direction.
+         */
         public Flow back() {
             return new Flow(to, from);
         }
 
         /**
-         * The command that tells what the kernel makes of such packets.
-         *
-         * @param entry by which device they come, for of others' it tells by that alone; null for
-         *     this machine's own
+         * Returns the {@code ip route get} command that shows how the kernel routes this flow.
+         * @param entry the input device, which is required for forwarded packets; null for packets that originate on this host
          */
         public String routeGet(@Nullable String entry) {
             return "ip route get %s from %s%s"
@@ -106,10 +118,9 @@ public final class PacketTrace {
     }
 
     /**
-     * What dropped a packet.
-     *
-     * @param table with its family, as nft(8) takes both
-     * @param by a rule, or the chain's policy
+     * The nftables chain and rule that dropped a packet.
+     * @param table the family and name of the table, in nft(8) syntax
+     * @param by a description of the rule or chain policy that dropped the packet
      */
     public record Drop(String table, String chain, String by) {
         @Override
@@ -117,13 +128,15 @@ public final class PacketTrace {
             return "chain %s of table %s (%s)".formatted(chain, table, by);
         }
 
+/**
+     * Returns whether the packet was dropped in one of Selvedge's own tables.
+     */
         public boolean isOurs() {
             return table.contains(" selvedge");
         }
 
         /**
-         * The command that lets packets pass between two prefixes, before anything in the chain
-         * drops them. It has no set, for iptables(8) does not read a chain that has one.
+         * Returns an nft command that accepts traffic in both directions between two prefixes, at the top of the dropping chain. The command uses no sets, because iptables(8) cannot read a chain that contains a set.
          */
         public String pass(String one, String other) {
             return "nft '%s; %s'".formatted(accept(one, other), accept(other, one));
@@ -136,14 +149,13 @@ public final class PacketTrace {
     }
 
     /**
-     * How far packets came.
-     *
-     * @param seen whether there was any
-     * @param forwarded whether the kernel found a way for one to another device
-     * @param left whether one left by it, or this machine took it
-     * @param entry by which device one came in; null when this machine made them
-     * @param device by which one went out, or was to; null when none was
-     * @param dropped what dropped one; null when nothing did
+     * The trace result for one flow, showing how far its packets got on this host.
+     * @param seen whether any packet was traced
+     * @param forwarded whether the kernel routed a packet to another device
+     * @param left whether a packet left through that device or was delivered locally
+     * @param entry the input device, or null if the packets originated on this host
+     * @param device the output device that was selected, or null if there was none
+     * @param dropped the rule that dropped a packet, or null if no packet was dropped
      */
     public record Trail(
             boolean seen,
@@ -166,16 +178,15 @@ public final class PacketTrace {
     }
 
     /**
-     * What a trace showed.
-     *
-     * @param ike of the messages between IKE daemons, whoever's
-     * @param discovery by device, what dropped neighbour discovery there
+     * The results of a packet trace.
+     * @param flows the results for the traced flows other than IKE
+     * @param ike the results for IKE messages, including those of foreign IKE daemons
+     * @param discovery the rules that dropped IPv6 neighbor discovery, keyed by device
      */
     public record Trails(
             Map<Flow, Trail> flows, Map<Flow, Trail> ike, Map<String, Drop> discovery) {
         /**
-         * Whose messages of IKE were dropped, and not only made to wait, in the order of their
-         * ends.
+         * Returns the flows whose IKE messages were dropped, sorted by address. Messages that Selvedge's IKE rate limit only delayed are excluded.
          */
         public SortedMap<Flow, Drop> droppedIke() {
             var dropped =
@@ -190,13 +201,17 @@ public final class PacketTrace {
             return dropped;
         }
 
-        /** Of what went from one address to another. */
+        /**
+         * Returns the trace result for a flow, which is empty if none of its packets were seen.
+         */
         public Trail of(Flow flow) {
             return flows.getOrDefault(flow, Trail.NONE);
         }
     }
 
-    /** Follows what goes so, and all IKE, while {@code sender} has packets sent, on a thread. */
+    /**
+     * Traces the given flows and all IKE messages for 1.5 seconds, while {@code sender} generates packets on another thread.
+     */
     public Trails follow(Collection<Flow> flows, Runnable sender) throws IOException {
         var wanted = flows.stream().map(Flow::traced).collect(Collectors.joining("\n"));
         var table =
@@ -216,7 +231,8 @@ public final class PacketTrace {
                 """
                         .formatted(TABLE, wanted, IKE + "\n" + DISCOVERY, FORWARDED, LEFT, TAKEN);
         if (commands.attempt(Map.of(), table + arrives(), List.of("nft", "-f", "-")).exit() != 0) {
-            commands.run(table + "}\n", "nft", "-f", "-"); // A kernel without hooks that early.
+            commands.run(table + "}\n", "nft", "-f", "-"); // Fallback for kernels without an inet
+                                                           // ingress hook.
         }
         try {
             Thread.ofVirtual()
@@ -231,7 +247,9 @@ public final class PacketTrace {
         }
     }
 
-    /** What becomes of the packets that anybody has traced meanwhile. */
+    /**
+     * Collects the trace events that the kernel emits during the given time, regardless of which rule enabled tracing.
+     */
     public Trails listen(Duration time) throws IOException {
         var seconds = Double.toString(time.toMillis() / 1e3);
         var patient = new Commands(commands.prefix(), commands.timeout().plus(time));
@@ -241,7 +259,9 @@ public final class PacketTrace {
         return read(watched.stdout().lines().toList());
     }
 
-    /** Some firewalls drop at the devices of the uplinks, before any other hook. */
+    /**
+     * Returns the end of the trace table, including an ingress chain for the uplink devices, because some firewalls drop packets there before any other hook.
+     */
     private String arrives() throws IOException {
         var routes = commands.attempt(Map.of(), "", List.of("ip", "route", "show", "default"));
         var uplinks =
@@ -262,7 +282,9 @@ public final class PacketTrace {
                         .formatted(String.join(", ", uplinks));
     }
 
-    /** One packet, from the first chain that told of it on. */
+    /**
+     * Accumulates the trace events of one packet.
+     */
     private static final class Packet {
         private final @Nullable Flow flow;
         private final boolean ike;
@@ -298,7 +320,9 @@ public final class PacketTrace {
             }
         }
 
-        /** No tunnel takes a packet to which another has given a source of its own choice. */
+        /**
+         * Returns the effective verdict of a trace line. Foreign SNAT on a tunnel device is reported as a drop, because the tunnel does not accept the rewritten source address.
+         */
         String fate(String table, String says) {
             var translates = TRANSLATES.matcher(says);
             boolean tunnelled = device != null && device.startsWith("ipsec");

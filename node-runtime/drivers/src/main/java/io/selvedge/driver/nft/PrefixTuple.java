@@ -10,8 +10,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The packets that one element of a filter set matches: a prefix for each of one or two addresses,
- * all of one family.
+ * The prefixes of one filter set element: either a single prefix, or a source and a destination prefix of the same address family.
  */
 record PrefixTuple(List<Cidr> sides) implements Comparable<PrefixTuple> {
     private static final Comparator<PrefixTuple> ORDER =
@@ -21,7 +20,7 @@ record PrefixTuple(List<Cidr> sides) implements Comparable<PrefixTuple> {
     PrefixTuple {
         sides = List.copyOf(sides);
         if (sides.stream().map(Cidr::isV6).distinct().count() != 1) {
-            throw new IllegalArgumentException("one family for both ends, not " + sides);
+            throw new IllegalArgumentException("all prefixes must have the same address family: " + sides);
         }
     }
 
@@ -54,12 +53,16 @@ record PrefixTuple(List<Cidr> sides) implements Comparable<PrefixTuple> {
         return true;
     }
 
-    /** The sum of the lengths: the smaller, the more packets. */
+    /**
+     * Returns the sum of the prefix lengths. A smaller sum means that the tuple matches more packets.
+     */
     int length() {
         return sides.stream().mapToInt(Cidr::length).sum();
     }
 
-    /** What is left of this box without the other: boxes that do not overlap. */
+    /**
+     * Subtracts another tuple from this tuple and returns the remainder as non-overlapping tuples.
+     */
     List<PrefixTuple> without(PrefixTuple other) {
         if (!overlaps(other)) {
             return List.of(this);
@@ -82,7 +85,9 @@ record PrefixTuple(List<Cidr> sides) implements Comparable<PrefixTuple> {
         return left;
     }
 
-    /** The prefix of this shorter length that holds the given one. */
+    /**
+     * Returns the prefix of the given shorter length that contains the given prefix.
+     */
     static Cidr widened(Cidr cidr, int length) {
         byte[] bytes = cidr.base().bytes().toArray();
         for (int bit = length; bit < cidr.length(); bit++) {
@@ -103,7 +108,9 @@ record PrefixTuple(List<Cidr> sides) implements Comparable<PrefixTuple> {
         return ORDER.compare(this, other);
     }
 
-    /** As nft writes it: {@code 10.0.0.0/8 . 10.1.0.0/16}. */
+    /**
+     * Formats the tuple in nft syntax, for example {@code 10.0.0.0/8 . 10.1.0.0/16}.
+     */
     @Override
     public String toString() {
         return sides.stream().map(Cidr::toString).collect(Collectors.joining(" . "));

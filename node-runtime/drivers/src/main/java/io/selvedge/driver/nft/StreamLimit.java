@@ -12,21 +12,22 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * How much TCP a hub takes from one node's fabric address, which is the cluster plane's and the
- * API's. TCP sends again what is dropped, so who is above a limit is late, loses nothing, and is
- * not taken for a flooder.
+ * The TCP rate limits that a cloud node enforces per fabric address, which cover Akka cluster and API traffic. TCP retransmits dropped segments, so a sender above a limit is only slowed down. It loses no data and is not treated as a flood source.
  */
 enum StreamLimit {
     /**
-     * Each costs a TLS handshake. Counted by the answer that accepts one: to knock while the JVM is
-     * away costs nothing.
+     * The limit for new connections, each of which costs a TLS handshake. SYN-ACK packets are counted, so connection attempts while the JVM is down do not use up the allowance.
      */
     CONNECTIONS(FloodLimits.TCP_CONNECTIONS),
     SEGMENTS(FloodLimits.TCP_SEGMENTS),
-    /** At once, two of Artery's largest frames. */
+    /**
+     * The limit for bytes. The burst size fits two Akka Artery frames of maximum size.
+     */
     OCTETS(FloodLimits.TCP_BYTES);
 
-    /** The sets in which the kernel counts, for an hour, what it held back of whom. */
+    /**
+     * The name prefix of the nftables sets that count throttled packets per sender for one hour.
+     */
     static final String EXCEEDED = "paced";
 
     final Rate rate;
@@ -40,7 +41,9 @@ enum StreamLimit {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Those of {@link #CONNECTIONS} are for the output hook, the others for input. */
+    /**
+     * Returns the nftables rules for this limit. The rules of {@link #CONNECTIONS} belong in the output hook, and all other rules in the input hook.
+     */
     List<String> rules(Skeleton skeleton) {
         var rules = new ArrayList<String>();
         for (boolean v6 : List.of(false, true)) {

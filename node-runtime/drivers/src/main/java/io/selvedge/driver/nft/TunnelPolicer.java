@@ -24,23 +24,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Slows the tunnel of a node that sends beyond its {@link FloodLimits}: what the filter drops of it
- * has been decrypted by then. Its pods are slowed with it, until it was calm for a minute. Packets
- * are told by their SPI (RFC 4303), which no neighbour behind its NAT shares. Blocks; owned by one
- * thread.
+ * Rate-limits the encrypted tunnel traffic of a node that exceeds its {@link SenderLimit}, because the packet filter drops a flood only after it has been decrypted.
+ * <p>The limit also affects the node's pods, and is lifted after one minute without flooding. Packets are matched by SPI (RFC 4303), so other nodes that share the same NAT are not affected. The methods block. Not thread-safe.
  */
 public final class TunnelPolicer {
     public static final String TABLE = "inet selvedge-brake";
 
     /**
-     * While it drops more of those, or more echo requests come, the flood goes on: the filter sees
-     * too few to tell.
+     * The rate of dropped UDP datagrams or of echo requests above which a throttled node is considered to be still flooding. The packet filter cannot detect this, because it sees too few packets of a throttled tunnel.
      */
     private static final int STILL_FLOODING_PER_SECOND = 40;
 
     static final long LOOK_MILLIS = 900;
 
-    /** Between two questions whether one that is slowed goes on. */
+    /**
+     * The interval between checks of whether throttled nodes are still flooding.
+     */
     private static final long ASK_MILLIS = 10_000;
 
     static final long CALM_MILLIS = 60_000;
@@ -59,7 +58,9 @@ public final class TunnelPolicer {
     private long askDue = Long.MIN_VALUE;
     private boolean begun;
 
-    /** Null at first: a former process may have left some. */
+    /**
+     * The installed throttling rules. Initially null, because a previous process may have left rules behind.
+     */
     private @Nullable String rules;
 
     public TunnelPolicer(Commands commands) {
@@ -67,10 +68,9 @@ public final class TunnelPolicer {
     }
 
     /**
-     * Asks the kernel only while a tunnel brings more than a node may say, or is slowed.
-     *
-     * @param tunnels by the fabric address of their peer
-     * @param millis of a clock that never jumps
+     * Detects flooding nodes and updates the throttling rules. After the first call, the kernel is queried only while a tunnel exceeds the per-sender rate or is throttled.
+     * @param tunnels supplies the CHILD_SAs, keyed by the fabric address of the peer
+     * @param millis the current time from a monotonic clock, in milliseconds
      */
     public void look(Supplier<Map<IpAddress, List<IkeSa.Child>>> tunnels, long millis) {
         if (millis < due) {
@@ -83,7 +83,7 @@ public final class TunnelPolicer {
             for (var flooder : told) {
                 if (floodedAt.put(flooder, millis) == null) {
                     LOG.warn(
-                            "{} floods, and its tunnel is slowed until it stops: see what runs there, or 'selvedge revoke' it",
+                            "node {} is flooding this node, so its tunnel is" + " rate-limited until the flood stops; check what runs" + " on that node, or remove it with 'selvedge revoke'",
                             flooder);
                 }
             }
@@ -95,16 +95,20 @@ public final class TunnelPolicer {
             floodedAt.values().removeIf(then -> millis - then > CALM_MILLIS);
             keep(rules(standing));
         } catch (IOException failed) {
-            LOG.warn("floods are not slowed now: {}", failed.getMessage());
+            LOG.warn("failed to update the rate limits for flooding tunnels: {}", failed.getMessage());
         }
     }
 
-    /** Has the next look slow one who floods below the filter's limit. */
+    /**
+     * Marks a node for throttling at the next check. Used for a node that floods at a rate below the packet filter's limit.
+     */
     public void slow(IpAddress flooder) {
         told.add(flooder);
     }
 
-    /** The fabric addresses of those whose tunnels are slowed. */
+    /**
+     * Returns the fabric addresses of the nodes whose tunnels are throttled.
+     */
     public Set<IpAddress> slowed() {
         return Set.copyOf(floodedAt.keySet());
     }
@@ -118,11 +122,11 @@ public final class TunnelPolicer {
     }
 
     /**
-     * Of whom the filter has dropped more since it was last asked: of an honest node it drops
-     * nothing.
+     * Returns the busy nodes whose drop counters have changed since the last query. The packet filter never drops packets from a well-behaved node.
      */
     private List<IpAddress> flooders(List<IpAddress> busy) throws IOException {
-        if (!begun) { // The sets remember for an hour, and so what a former process has seen to.
+        if (!begun) { // Record a baseline, because the sets retain counts for an hour, including
+                      // floods that a previous process handled.
             dropped.putAll(exceeded(false));
             dropped.putAll(exceeded(true));
             begun = true;
@@ -153,7 +157,9 @@ public final class TunnelPolicer {
         return grown(before, braked, STILL_FLOODING_PER_SECOND * ASK_MILLIS / 1_000);
     }
 
-    /** Packets by their sender; none of what another has taken away. */
+    /**
+     * Returns the packet counts per sender in an nftables set or table, or an empty map if another program has deleted that object.
+     */
     private Map<IpAddress, Long> counted(String object) throws IOException {
         var counts = new HashMap<IpAddress, Long>();
         DROPPED.matcher(commands.attempt(Map.of(), "", List.of("nft", "list " + object)).stdout())

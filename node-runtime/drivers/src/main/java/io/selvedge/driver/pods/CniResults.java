@@ -22,8 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What runtimes keep of each CNI ADD, as libcni has it. Files outlive a boot; a pod runs while the
- * host's end of its cable is there.
+ * Lists pods from the libcni cache, in which container runtimes store the result of each CNI ADD. The cache survives a reboot, so a pod is considered running only while the host end of its veth exists.
  */
 record CniResults(Path folder) {
     private static final Path DEVICES = Path.of("/proc/thread-self/net/dev");
@@ -37,7 +36,8 @@ record CniResults(Path folder) {
             for (var file : files) {
                 results.add(read(file));
             }
-            // After the files: a cable is there before its result.
+            // List the devices after reading the files, because a veth is created before its result
+            // is cached.
             var devices =
                     Files.readAllLines(DEVICES).stream()
                             .map(line -> line.replaceFirst(":.*", "").strip())
@@ -52,7 +52,9 @@ record CniResults(Path folder) {
         return new Sandboxes(known, running);
     }
 
-    /** Nothing of one that is gone, or half written. */
+    /**
+     * Parses a cached CNI result. Returns an empty map if the file was deleted or is partially written.
+     */
     private static Map<String, Object> read(Path file) {
         try {
             return Objects.requireNonNullElse(

@@ -17,17 +17,21 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A container runtime, asked as a kubelet asks it (CRI, {@code runtime.v1}). Owned by one thread.
+ * Lists pods from a container runtime through the Container Runtime Interface (CRI, {@code runtime.v1}). Not thread-safe.
  */
 final class CriRuntime {
     private static final String SERVICE = "/runtime.v1.RuntimeService/";
 
-    /** A filter for those whose state is running. */
+    /**
+     * An encoded ListContainers request that selects only running containers.
+     */
     private static final byte[] RUNNING = {0x0a, 4, 0x12, 2, 0x08, 1};
 
     private final Grpc grpc;
 
-    /** A sandbox keeps its addresses. */
+    /**
+     * A cache of addresses by sandbox ID. The addresses of a sandbox never change.
+     */
     private final Map<String, List<IpAddress>> addresses = new HashMap<>();
 
     CriRuntime(Path socket) {
@@ -81,7 +85,8 @@ final class CriRuntime {
                     Stream.concat(Stream.of(network), network.messages(2).stream())
                             .flatMap(ip -> Sandboxes.address(ip.text(1)))
                             .toList();
-            if (!known.isEmpty()) { // It may be in the middle of getting them.
+            if (!known.isEmpty()) { // Do not cache an empty result, because the sandbox may still
+                                    // be getting its addresses.
                 addresses.put(id, known);
             }
         }

@@ -18,9 +18,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One call of gRPC over a Unix socket, on a connection of its own (RFC 9113). A library for this
- * would weigh more than all of an edge's services. It reads no headers: a call that fails has no
- * message.
+ * A minimal gRPC client that makes each unary call on a new HTTP/2 connection (RFC 9113) to a Unix socket. A gRPC library would be too large for an edge node. The client does not decode response headers, so a failed call has no status message.
  */
 record Grpc(Path socket) {
     private static final byte[] PREFACE =
@@ -40,7 +38,8 @@ record Grpc(Path socket) {
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
     /**
-     * @param method as {@code /package.Service/Method}
+     * Makes a unary gRPC call and returns the response message. Times out after 3 seconds.
+     * @param method the method path, in the form {@code /package.Service/Method}
      */
     ProtoFields call(String method, byte[] request) throws IOException {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
@@ -49,7 +48,7 @@ record Grpc(Path socket) {
             channel.configureBlocking(false);
             if (!channel.connect(UnixDomainSocketAddress.of(socket))
                     || channel.write(question(method, request)) == 0) {
-                throw new IOException(socket + " takes no call");
+                throw new IOException("failed to send a gRPC request to " + socket);
             }
             channel.register(selector, SelectionKey.OP_READ);
             var answer = new ByteArrayOutputStream();
@@ -61,7 +60,7 @@ record Grpc(Path socket) {
                         || answer.size() > ANSWER_MAX
                         || type == RST_STREAM
                         || type == GOAWAY) {
-                    throw new IOException(socket + " breaks off " + method);
+                    throw new IOException("gRPC call " + method + " to " + socket + " was aborted or its response is too large");
                 }
                 var body = read(channel, selector, length, deadline);
                 if (type == DATA) {
@@ -79,7 +78,7 @@ record Grpc(Path socket) {
         if (answer.length < MESSAGE_HEAD
                 || answer[0] != 0
                 || ByteBuffer.wrap(answer).getInt(1) != answer.length - MESSAGE_HEAD) {
-            throw new IOException(socket + " refuses " + method);
+            throw new IOException("gRPC call " + method + " to " + socket + " returned no valid response message");
         }
         return ProtoFields.of(Arrays.copyOfRange(answer, MESSAGE_HEAD, answer.length));
     }
@@ -94,13 +93,13 @@ record Grpc(Path socket) {
                         ":authority localhost",
                         "content-type application/grpc",
                         "te trailers")) {
-            headers.put((byte) 0); // literal, and not indexed (RFC 7541, 6.2.2)
+            headers.put((byte) 0); // literal header field without indexing (RFC 7541, 6.2.2)
             for (var word : header.split(" ", 2)) {
                 headers.put((byte) word.length()).put(word.getBytes(StandardCharsets.US_ASCII));
             }
         }
         var all = ByteBuffer.allocate(1_024 + request.length).put(PREFACE);
-        // Windows that hold the whole answer.
+        // Make the flow-control windows large enough for the whole response.
         frame(all, 6, SETTINGS, 0, 0).putShort((short) 4).putInt(2 * ANSWER_MAX);
         frame(all, 4, WINDOW_UPDATE, 0, 0).putInt(2 * ANSWER_MAX);
         frame(all, headers.position(), HEADERS, END_HEADERS, 1).put(headers.flip());
@@ -122,7 +121,7 @@ record Grpc(Path socket) {
             long left = TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime());
             int read = channel.read(bytes);
             if (read < 0 || left <= 0) {
-                throw new IOException(socket + " does not answer");
+                throw new IOException("the gRPC server at " + socket + " timed out or closed the connection");
             }
             if (read == 0) {
                 selector.select(_ -> {}, left);

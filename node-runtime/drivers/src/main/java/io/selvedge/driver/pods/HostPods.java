@@ -19,9 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The pods of this machine, from the best source that it has. A source is believed only if it knows
- * a sandbox that our network has given an address, or none has one: a runtime that runs nobody's
- * pods, as Docker's containerd, would have them all gone.
+ * Lists the pods on this host from the best available source: a container runtime or else the CNI result cache, supplemented by the kubelet.
+ * <p>A source is trusted only if it knows a sandbox that has an address lease in Selvedge's network, or if there are no leases. Otherwise an unrelated runtime, such as Docker's containerd, would make all pods appear to be gone.
  */
 public final class HostPods implements PodSource {
     private static final Logger LOG = LoggerFactory.getLogger(HostPods.class);
@@ -34,8 +33,11 @@ public final class HostPods implements PodSource {
     private @Nullable CriRuntime believed;
 
     /**
-     * @param leases where host-local keeps the addresses of our network
-     * @param runtimes the sockets at which one may listen; the same of kubelets
+     * Creates a pod source for the given host paths.
+     * @param leases the directory in which host-local stores the leases of Selvedge's network
+     * @param runtimes the candidate socket paths of the container runtime
+     * @param kubelets the candidate socket paths of the kubelet's Pods API
+     * @param results the directory of the CNI result cache
      */
     public HostPods(Path leases, List<Path> runtimes, List<Path> kubelets, Path results) {
         this.leases = leases;
@@ -57,11 +59,12 @@ public final class HostPods implements PodSource {
                 return improved("the runtime", said);
             }
             if (said == null && runtime.equals(believed)) {
-                return null; // It restarts, and no other knows as much.
+                return null; // The trusted runtime is restarting, and the other sources are less
+                             // complete.
             }
         }
         var said = attempt(results::read);
-        return said != null && knows(said, holders) ? improved("CNI's results", said) : null;
+        return said != null && knows(said, holders) ? improved("the CNI result cache", said) : null;
     }
 
     private static boolean knows(Sandboxes said, Set<String> holders) {
@@ -82,7 +85,9 @@ public final class HostPods implements PodSource {
         return new Reading(source, running);
     }
 
-    /** The ids of the sandboxes that have an address. */
+    /**
+     * Returns the IDs of the sandboxes that have an address lease.
+     */
     private Set<String> holders() throws IOException {
         var holders = new HashSet<String>();
         try (var files = Files.newDirectoryStream(leases, "[0-9a-f]*")) {
@@ -104,7 +109,7 @@ public final class HostPods implements PodSource {
         try {
             return asking.ask();
         } catch (IOException | DirectoryIteratorException silent) {
-            LOG.debug("a source of pods does not tell", silent);
+            LOG.debug("failed to query a pod source", silent);
             return null;
         }
     }

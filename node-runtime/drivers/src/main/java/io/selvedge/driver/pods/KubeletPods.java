@@ -10,8 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 
 /**
- * What a kubelet's Pods API (KEP-4188) adds to the runtime's word: readiness, and labels as they
- * are now. It does not say which pods there are: one that started in a cut knows none.
+ * Adds readiness and current labels from the kubelet's Pods API (KEP-4188) to the pods reported by the container runtime. The kubelet is not used to list pods, because a kubelet that starts while the API server is unreachable knows no pods.
  */
 record KubeletPods(Path socket) {
     List<RunningPod> improve(List<RunningPod> running) throws IOException {
@@ -22,7 +21,8 @@ record KubeletPods(Path socket) {
         var improved = new ArrayList<RunningPod>();
         for (var pod : running) {
             var told = known.get(pod.id());
-            // With another address it speaks of a former life.
+            // If the address differs, the kubelet's data describes a previous incarnation of the
+            // pod.
             boolean same =
                     told != null
                             && Sandboxes.address(told.message(3).text(6))
@@ -40,7 +40,9 @@ record KubeletPods(Path socket) {
         return improved;
     }
 
-    /** One that is being deleted is ready to its kubelet, and draining to its services. */
+    /**
+     * Returns the readiness of a pod. The kubelet's Ready condition is ignored for a terminating pod, which the kubelet still reports as ready while its Services are draining it.
+     */
     private static RunningPod.Readiness readiness(RunningPod pod, ProtoFields told)
             throws IOException {
         if (pod.readiness() == RunningPod.Readiness.UNREADY || told.message(1).has(9)) {

@@ -12,8 +12,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A message of protobuf, read by the numbers of its fields: of a pod's hundreds, a handful count
- * here.
+ * A protobuf message that is read by field number, without generated classes. Only a few of a pod's hundreds of fields are needed.
  */
 final class ProtoFields {
     private final Map<Integer, List<byte[]>> parts = new HashMap<>();
@@ -46,7 +45,9 @@ final class ProtoFields {
         return messages;
     }
 
-    /** An empty one where there is none. */
+    /**
+     * Returns the nested message in a field, or an empty message if the field is absent.
+     */
     ProtoFields message(int field) throws IOException {
         return has(field) ? messages(field).getLast() : new ProtoFields();
     }

@@ -9,12 +9,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What somebody on the machine knows of pods.
- *
- * @param known the ids of all sandboxes that it knows, also those that have ended
+ * The pod sandboxes reported by one source on the host, such as the container runtime.
+ * @param known the IDs of all sandboxes that the source knows, including stopped sandboxes
  */
 record Sandboxes(Set<String> known, List<RunningPod> running) {
-    /** None of what is no address. */
+    /**
+     * Parses an IP address with an optional prefix length. Returns an empty stream if the text is not an address.
+     */
     static Stream<IpAddress> address(String text) {
         try {
             return Stream.of(IpAddress.parse(text.replaceFirst("/.*", "")));

@@ -2,8 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * Asks the machine which pods it runs: its container runtime, its kubelet, or what CNI left on
- * disk. Never an API, nor a cache of one.
+ * Discovers the pods that run on this host by querying the container runtime, the kubelet, or the CNI results on disk. It never uses the Kubernetes API server or a cache of it.
  */
 @NullMarked
 package io.selvedge.driver.pods;

@@ -8,7 +8,9 @@ import io.selvedge.plan.Conflist;
 import java.util.List;
 import java.util.TreeSet;
 
-/** The conflist of an edge, and the one after it got another pod CIDR. */
+/**
+ * The driver contract for CNI drivers. The two plans are an edge node's conflist before and after its pod CIDR changes.
+ */
 public abstract class CniContract extends DriverContract<Conflist> {
     public static Conflist conflist(int mtu, String... cidrs) {
         var podCidrs = new TreeSet<>(List.of(cidrs).stream().map(Cidr::parse).toList());

@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The contract on real files. */
+/**
+ * Runs the CNI driver contract against real files.
+ */
 class CniDriverTest extends CniContract {
     private static final Path IPAM = Path.of("/run/selvedge/ipam");
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** Tests of the cni driver: pure texts, the contract for twin and real driver, behaviour. */
+/**
+ * Tests for the CNI driver: the rendered configuration, the driver contract for the fake and the real driver, and driver-specific behavior.
+ */
 @NullMarked
 package io.selvedge.driver.cni;
 

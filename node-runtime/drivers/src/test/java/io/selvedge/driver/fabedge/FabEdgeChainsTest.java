@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** O7: of a host's iptables, FabEdge's chains go and come back, and no others. */
+/**
+ * Tests that only FabEdge's chains are removed from, and restored to, a host's iptables rules.
+ */
 class FabEdgeChainsTest {
     private static final String SAVED =
             """

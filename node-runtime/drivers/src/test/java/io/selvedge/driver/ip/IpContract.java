@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** The plan of an edge, in both families, and the plan after it got another pod CIDR. */
+/**
+ * The driver contract for IP drivers. The two plans describe a dual-stack edge node before and after its pod CIDR changes.
+ */
 abstract class IpContract extends DriverContract<IpResource> {
     static final String SETTING = "net.ipv4.conf.all.send_redirects";
 

@@ -75,15 +75,15 @@ class IpDriverNetnsIT extends IpContract {
             case IpResource.ProbeStop rule -> loseRule(rule.from(), rule.priority());
             case IpResource.SourceRule rule -> loseRule(rule.from(), rule.priority());
             case IpResource.SpecificRule _, IpResource.UplinkRoute _ ->
-                    throw new AssertionError("UplinksIT has these");
-            case IpResource.Precedence _ -> throw new AssertionError("follows from other rules");
+                    throw new AssertionError("covered by UplinksIT");
+            case IpResource.Precedence _ -> throw new AssertionError("derived from other rules");
             case IpResource.PodBridge(var name, _) ->
                     node.exec("ip address flush dev %s scope global".formatted(name));
             case IpResource.ProbePod _ -> node.exec("ip link del selvedge-probe");
             case IpResource.PathRoute _, IpResource.ProbeRoute _ ->
-                    throw new AssertionError("of another driver");
+                    throw new AssertionError("managed by another driver");
             case IpResource.Forwarder _, IpResource.Sysctl _ ->
-                    throw new AssertionError("a setting cannot be lost");
+                    throw new AssertionError("a kernel setting cannot be removed");
         }
     }
 
@@ -155,7 +155,7 @@ class IpDriverNetnsIT extends IpContract {
         reconcile(first());
         assertStanding(first());
         assertThat(node.exec("ip route show dev cni0"))
-                .as("went with its address, which was taken off for a moment")
+                .as("the route that the kernel dropped while its source address was" + " briefly removed")
                 .contains("198.51.100.0/24");
         assertThat(node.exec("ip -4 -o address show dev cni0"))
                 .contains("10.244.1.1/24")
@@ -174,7 +174,8 @@ class IpDriverNetnsIT extends IpContract {
             other.exec("ip address add 172.17.0.2/24 dev eth0");
             node.exec("ip link set veth1 master cni0");
             node.exec(
-                    "ip link set cni0 address 02:00:00:00:00:07"); // as when the plugin came first
+                    "ip link set cni0 address 02:00:00:00:00:07"); // as if the CNI plugin had created the
+                                                                   // bridge
             assertThat(pod.succeeds("ping -c 1 -W 5 10.244.1.1")).isTrue();
 
             node.exec(mishap);
@@ -182,7 +183,7 @@ class IpDriverNetnsIT extends IpContract {
 
             assertStanding(first());
             assertThat(pod.succeeds("ping -c 1 -W 2 10.244.1.1"))
-                    .as("whatever MAC the gateway had")
+                    .as("the gateway is reachable regardless of its previous MAC address")
                     .isTrue();
             assertThat(node.exec("ip -d link show veth1")).contains("hairpin on");
             assertThat(node.exec("ip link show veth2")).doesNotContain("master");
@@ -197,7 +198,9 @@ class IpDriverNetnsIT extends IpContract {
         assertThat(node.exec("ip link show cni0")).contains("02:53:0a:f4:01:01");
     }
 
-    /** The probe has the last address of its range, and would show none of these. */
+    /**
+     * The probe pod has the last address of the pod CIDR, so health probes would detect none of these rules and routes.
+     */
     @ParameterizedTest
     @CsvSource({
         "ip rule add to 10.244.2.0/26 lookup main priority 50, 'ip rule show priority 50'",
@@ -217,7 +220,9 @@ class IpDriverNetnsIT extends IpContract {
         assertThat(driver.hindrance()).contains(named);
     }
 
-    /** Its rules come as wg-quick(8) adds them, each before all others. */
+    /**
+     * Adds the VPN's rules as wg-quick(8) does, each in front of all existing rules.
+     */
     @ParameterizedTest
     @CsvSource({
         "-4, 10.244.0.0/16, 10.244.1.0/24, 10.244.2.7, 198.51.100.7",
@@ -264,7 +269,9 @@ class IpDriverNetnsIT extends IpContract {
         assertThat(node.exec(ip + "rule")).isEqualTo(bare);
     }
 
-    /** As a pod of another node would reach a pod here. */
+    /**
+     * Pings the probe pod through the bridge, as traffic from a pod on another node would reach a local pod.
+     */
     @Test
     void theProbePodAnswersBehindTheBridge() throws IOException {
         reconcile(first());
@@ -291,7 +298,9 @@ class IpDriverNetnsIT extends IpContract {
         assertThat(snapshot()).isEqualTo(foreign);
     }
 
-    /** It would take pods' packets away from their tunnel, which no probe need show. */
+    /**
+     * Such a route diverts pod traffic from its tunnel, and health probes may not detect that.
+     */
     @Test
     void aForeignRouteAmongThoseOfPathsIsNamed() throws IOException {
         reconcile(first());
@@ -299,14 +308,16 @@ class IpDriverNetnsIT extends IpContract {
         node.exec("ip route add 10.244.2.0/24 dev selvedge0 table 219 proto 83");
         assertThat(opened().hindrance()).isNull();
         node.exec("ip route add 198.51.100.0/24 dev selvedge0 table 219");
-        assertThat(opened().hindrance()).as("to where no pods are").isNull();
+        assertThat(opened().hindrance()).as("a route to a destination outside the pod CIDRs").isNull();
         node.exec("ip route add 10.244.2.128/25 dev selvedge0 table 219");
         assertThat(opened().hindrance()).contains("10.244.2.128/25 dev selvedge0");
         node.exec("ip route add blackhole 10.244.2.0/25 table 219");
         assertThat(opened().hindrance()).contains("'ip route del 10.244.2.0/25 table 219'");
     }
 
-    /** The kernel gives routes of IPv6 a metric that others may go below. */
+    /**
+     * The kernel gives IPv6 routes a non-zero default metric, so a foreign route with a lower metric takes precedence.
+     */
     @Test
     void aForeignRouteToTheSamePodsIsNamedWhereItGoesFirst() throws IOException {
         reconcile(first());

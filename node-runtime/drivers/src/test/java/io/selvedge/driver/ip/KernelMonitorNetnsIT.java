@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a real kernel says of nftables. */
+/**
+ * Tests {@link KernelMonitor} with nftables events from a real kernel.
+ */
 @Tag("kernel")
 class KernelMonitorNetnsIT {
     private static final String TABLE =

@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What ip-monitor(8) prints: a host where containers come and go talks all day. */
+/**
+ * Tests the filtering of ip-monitor(8) output. A host that often starts and stops containers produces many irrelevant events.
+ */
 class KernelMonitorTest {
     private final Predicate<String> matters =
             KernelMonitor.ours(Set.of("cni0", "ipsec0")).asMatchPredicate();

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The routes of carrying paths, in the kernel (N3). */
+/**
+ * Runs the driver contract for the routes of healthy paths against a real kernel.
+ */
 @Tag("kernel")
 class PathRouteDriverNetnsIT extends DriverContract<IpResource> {
     private NetworkNamespace node = NetworkNamespace.create("machine-paths");

@@ -96,7 +96,9 @@ class AssociationReaderTest {
         assertThat(read(sa).children()).hasSize(count);
     }
 
-    /** None of ours has ports or ranges. */
+    /**
+     * Managed CHILD_SAs never have traffic selectors with ports or address ranges.
+     */
     @ParameterizedTest
     @CsvSource({"10.50.1.1/32,10.50.1.1/32", "10.50.1.0/24[udp],"})
     void aChildTakesWhatBothEndsAgreedOn(String selector, @Nullable String taken) {

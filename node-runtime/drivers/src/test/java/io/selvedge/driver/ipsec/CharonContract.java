@@ -28,7 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The contract with real daemons, a cable between them, and packets through the tunnel. */
+/**
+ * Runs the IPsec backend contract against real charon daemons in network namespaces that are joined by a veth pair, and sends packets through the tunnel.
+ */
 @ExtendWith(ResetAfterFailure.class)
 abstract class CharonContract extends IpsecBackendContract {
     private static final Path BINARY = Path.of("/usr/sbin/charon-systemd");
@@ -41,7 +43,9 @@ abstract class CharonContract extends IpsecBackendContract {
     private CharonIpsec left;
     private CharonIpsec right;
 
-    /** Where both ends encrypt. */
+    /**
+     * Returns the ESP implementation (kernel or userspace) that both ends use.
+     */
     abstract Esp esp();
 
     @BeforeAll
@@ -199,7 +203,9 @@ abstract class CharonContract extends IpsecBackendContract {
         }
     }
 
-    /** As the paths of a node do. */
+    /**
+     * Routes the test prefixes into the tunnel device, as the node agent does for its paths.
+     */
     private static void route(CharonNamespace namespace, String source) throws IOException {
         for (var prefix : List.of("10.50.0.0/16", "100.71.0.0/16")) {
             namespace.ip("route", "replace", prefix, "dev", "ipsec0", "src", source);
@@ -278,7 +284,7 @@ abstract class CharonContract extends IpsecBackendContract {
                                                 && arrives(namespace, "10.50.3.1"))
                                 .isTrue());
                 assertThat(arrives(leftNamespace, "10.50.3.1"))
-                        .as("another's, without a child for it")
+                        .as("packet with another node's source address and no matching CHILD_SA")
                         .isFalse();
 
                 left.widen(fromLeft);
@@ -286,14 +292,14 @@ abstract class CharonContract extends IpsecBackendContract {
                 third.widen(fromThird);
                 untilAsserted(() -> assertThat(arrives(namespace, "10.50.9.1")).isTrue());
                 assertThat(arrives(leftNamespace, "10.50.9.1"))
-                        .as("by the older of equal children")
+                        .as("packet through the older of two CHILD_SAs with equal selectors")
                         .isTrue();
                 assertThat(arrives(leftNamespace, "10.50.3.1"))
-                        .as("from a peer that has a tunnel of its own")
+                        .as("forwarded packet whose source node also has a direct tunnel")
                         .isTrue();
 
                 assertThat(answered(namespace, "10.50.9.1"))
-                        .as("the newest takes the packets")
+                        .as("replies use the newest CHILD_SA")
                         .isTrue();
                 right.terminate(
                         right.associations().stream()
@@ -302,7 +308,7 @@ abstract class CharonContract extends IpsecBackendContract {
                                 .orElseThrow()
                                 .id());
                 assertThat(answered(leftNamespace, "10.50.9.1"))
-                        .as("and then the one before it")
+                        .as("replies fall back to the older CHILD_SA")
                         .isTrue();
             } finally {
                 charon.stop();
@@ -310,7 +316,9 @@ abstract class CharonContract extends IpsecBackendContract {
         }
     }
 
-    /** Whether the right end takes a packet that claims a source. */
+    /**
+     * Returns whether the right node receives a ping that is sent with the given source address.
+     */
     private static boolean arrives(CharonNamespace from, String source) throws IOException {
         var before = echoes();
         var _ = answered(from, source);
@@ -339,14 +347,14 @@ abstract class CharonContract extends IpsecBackendContract {
         String environment = Files.readString(Path.of("/proc/" + process.pid() + "/environ"));
 
         assertThat(environment.split("\0", -1))
-                .as("PATH, STRONGSWAN_CONF and the end")
+                .as("PATH, STRONGSWAN_CONF and an empty trailing element")
                 .hasSize(3)
                 .anyMatch(variable -> variable.startsWith("STRONGSWAN_CONF="));
         String stat = Files.readString(Path.of("/proc/" + process.pid() + "/stat"));
         assertThat(stat)
-                .as("leads its session")
+                .as("the daemon is a session leader")
                 .containsPattern("\\) \\S \\d+ \\d+ " + process.pid() + " ");
-        assertThat(leftCharon.ensureRunning()).as("started a second one").isFalse();
+        assertThat(leftCharon.ensureRunning()).as("started a second daemon").isFalse();
     }
 
     @Test
@@ -357,7 +365,7 @@ abstract class CharonContract extends IpsecBackendContract {
         var process = Objects.requireNonNull(leftCharon.process());
         leftNamespace.exec("", "kill", "-STOP", Long.toString(process.pid()));
         await().atMost(Duration.ofMinutes(1))
-                .ignoreExceptions() // While it may only be busy.
+                .ignoreExceptions() // The daemon may be considered busy at first.
                 .until(watched::ensureRunning);
         assertThat(said).singleElement().asString().contains("has stopped answering");
         killLeftDaemon();
@@ -375,7 +383,7 @@ abstract class CharonContract extends IpsecBackendContract {
         var after = new Charon(settings("left", leftNamespace), esp(), before, _ -> {});
         var process = Objects.requireNonNull(leftCharon.process());
         left.close();
-        assertThat(after.ensureRunning()).as("a whole one goes on").isFalse();
+        assertThat(after.ensureRunning()).as("replaced an intact daemon").isFalse();
 
         leftNamespace.ip("link", "delete", "ipsec0");
 

@@ -7,7 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A network namespace of this test run's own; closing deletes it. */
+/**
+ * A network namespace that belongs to this test run. Closing this object deletes the namespace.
+ */
 record CharonNamespace(String name) implements AutoCloseable {
 
     static CharonNamespace create(String role) throws IOException {
@@ -17,7 +19,9 @@ record CharonNamespace(String name) implements AutoCloseable {
         return namespace;
     }
 
-    /** Joins two namespaces by a cable; its ends are called {@code wan}. */
+    /**
+     * Connects two namespaces with a veth pair. Both ends are named {@code wan}.
+     */
     static void connect(CharonNamespace one, CharonNamespace other) throws IOException {
         one.ip("link", "add", "wan", "type", "veth", "peer", "name", "wan", "netns", other.name);
     }

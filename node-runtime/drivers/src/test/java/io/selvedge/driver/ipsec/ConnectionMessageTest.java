@@ -127,7 +127,9 @@ class ConnectionMessageTest {
         assertThat(reqids).doesNotHaveDuplicates().doesNotContain("", "0");
     }
 
-    /** Of those the newest takes the packets, whichever policy they meet. */
+    /**
+     * Among CHILD_SAs with the same reqid, the newest CHILD_SA gets the packets, whichever policy the packets match.
+     */
     @Test
     void n7_childrenThatSelectTheSameShareTheirs() {
         var own = Set.of(Cidr.parse("10.244.1.0/24"), Cidr.parse("100.71.0.11/32"));

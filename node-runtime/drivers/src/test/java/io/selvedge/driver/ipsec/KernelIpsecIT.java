@@ -14,13 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIf;
 
 /**
- * Runs where the kernel has ESP; elsewhere the launcher names it, and the lane that has such a
- * kernel.
+ * Runs the charon contract with kernel ESP. If the kernel lacks ESP support, the test is skipped, and the test launcher reports the skip together with the script that runs the test in an emulator.
  */
-@EnabledIf("runsOrSaysNot")
+@EnabledIf("isEnabledOrRecordSkip")
 @Tag("kernel")
 class KernelIpsecIT extends CharonContract {
-    /** Tests run in the folder of their module. */
+    /**
+     * The file that lists skipped tests. The path is relative to the module directory, in which tests run.
+     */
     private static final Path NOT_HERE = Path.of("../../target/not-here");
 
     static boolean runsOrSaysNot() throws IOException {
@@ -35,7 +36,9 @@ class KernelIpsecIT extends CharonContract {
         return false;
     }
 
-    /** Asked in another way than the product does. */
+    /**
+     * Returns whether the kernel supports ESP. The check is deliberately independent of the product's own detection.
+     */
     static boolean isPossible() throws IOException {
         try (var scratch = CharonNamespace.create("scratch")) {
             return scratch.exec(

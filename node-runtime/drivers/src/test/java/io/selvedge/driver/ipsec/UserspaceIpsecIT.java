@@ -25,7 +25,7 @@ class UserspaceIpsecIT extends CharonContract {
     @Test
     void n12_whoEncryptedInUserspaceGoesOnAndANewNodeTriesTheKernel() throws IOException {
         var auto = new Charon(settings("left", leftNamespace), Esp.AUTO);
-        assertThat(auto.ensureRunning()).as("started another one").isFalse();
+        assertThat(auto.ensureRunning()).as("started another daemon").isFalse();
         killLeftDaemon();
         auto.ensureRunning();
         assertThat(auto.esp()).isEqualTo(Esp.USERSPACE);
@@ -41,12 +41,12 @@ class UserspaceIpsecIT extends CharonContract {
     void n12_theKernelIsHadOrRefusedWithWhatToDo() throws IOException {
         var kernel = new Charon(settings("left", leftNamespace), Esp.KERNEL);
         if (KernelIpsecIT.isPossible()) {
-            assertThat(kernel.ensureRunning()).as("started another one").isTrue();
+            assertThat(kernel.ensureRunning()).as("started another daemon").isTrue();
             assertThat(kernel.esp()).isEqualTo(Esp.KERNEL);
         } else {
             assertThatThrownBy(kernel::ensureRunning)
                     .hasMessageContaining("esp4 and esp6, or write auto");
-            assertThat(kernel.process()).as("the daemon that carries").isNotNull();
+            assertThat(kernel.process()).as("the daemon that was already running").isNotNull();
         }
     }
 
@@ -74,7 +74,7 @@ class UserspaceIpsecIT extends CharonContract {
         leftNamespace.ip("route", "flush", "table", "220");
 
         routing.keep(listed, this::esp);
-        assertThat(said).as("while the daemon is only asked").isEmpty();
+        assertThat(said).as("messages before the daemon has restored the routes").isEmpty();
         await().atMost(Duration.ofSeconds(30))
                 .until(() -> {
                     routing.keep(listed, this::esp);

@@ -14,7 +14,9 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Announcements are encrypted for some neighbours, and authenticated (N6). */
+/**
+ * Tests that LAN announcements are authenticated, and encrypted for a chosen set of neighbors.
+ */
 class LanCipherTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final Bytes SAID =

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** Tests of the LAN's seal. */
+/**
+ * Tests for the encryption of LAN announcements.
+ */
 @NullMarked
 package io.selvedge.driver.lan;
 

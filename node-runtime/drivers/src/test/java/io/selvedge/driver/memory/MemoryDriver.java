@@ -11,8 +11,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * A machine in memory, for any kind of resource. Faults are asked for beforehand; a failing apply
- * makes half of its additions first, as a machine would. Any thread may call.
+ * An in-memory fake {@link Driver} for any kind of resource. Tests can inject failures in advance. A failing apply performs half of its additions before it throws, to simulate a partial update of a real host. Thread-safe.
  */
 public final class MemoryDriver<R extends Resource> implements Driver<R> {
     private final String name;
@@ -44,23 +43,29 @@ public final class MemoryDriver<R extends Resource> implements Driver<R> {
         }
         if (fails) {
             failuresLeft--;
-            throw new IOException(name + ": this failure was asked for; apply again");
+            throw new IOException(name + ": injected failure; apply again");
         }
         standing.removeAll(diff.remove());
         operations += diff.remove().size();
     }
 
-    /** Makes the next applies fail half-way. */
+    /**
+     * Makes the next {@code times} calls of {@link #apply} fail halfway.
+     */
     public synchronized void failNext(int times) {
         failuresLeft = times;
     }
 
-    /** Somebody else takes a thing away. */
+    /**
+     * Removes a resource, as another program might.
+     */
     public synchronized void drift(String key) {
         standing.remove(key);
     }
 
-    /** Things added and removed so far. */
+    /**
+     * Returns the total number of resources added and removed so far.
+     */
     public synchronized int operations() {
         return operations;
     }

@@ -23,9 +23,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An IKE daemon that negotiates by asking its peer's object. Both ends must hold connections with
- * each other and their own keys, as with the real one, and their tunnel carries what both want; the
- * handshake takes no time. It outlives the backends that speak to it.
+ * A fake IKE daemon that negotiates by calling the peer's daemon object directly.
+ * <p>As with the real daemon, each end must have loaded its own key and a connection to the other end, and the CHILD_SA covers the intersection of both ends' traffic selectors. The handshake is instantaneous. The daemon outlives the backends that use it.
  */
 public final class MemoryIkeDaemon {
     private static final IpAddress UNKNOWN = IpAddress.parse("0.0.0.0");
@@ -47,7 +46,9 @@ public final class MemoryIkeDaemon {
         this.clock = clock;
     }
 
-    /** One end of an association; the peer's end is another, of the same initiator's number. */
+    /**
+     * One end of an IKE SA. The peer's daemon has a separate instance for the other end.
+     */
     private static final class Sa {
         private final long id;
         private final Connection connection;
@@ -55,7 +56,9 @@ public final class MemoryIkeDaemon {
         private @Nullable Instant established;
         private @Nullable Sa peer;
 
-        /** The number of its second child; 0 while there is none. */
+        /**
+         * The id of the second (transit) CHILD_SA, or 0 if there is no such CHILD_SA.
+         */
         private long transit;
 
         private SortedSet<Cidr> local = Collections.emptySortedSet();
@@ -84,13 +87,15 @@ public final class MemoryIkeDaemon {
         return List.copyOf(foreign);
     }
 
-    /** Loads a connection that is not Selvedge's. */
+    /**
+     * Loads a connection that Selvedge does not manage.
+     */
     public void loadForeign(String name) {
         foreign.add(name);
     }
 
     /**
-     * As if the process ended and was started again: it holds nothing, and the peers notice not.
+     * Simulates a restart of the daemon process. All state is lost, and the peers are not notified.
      */
     public void restart() {
         keys.clear();
@@ -113,7 +118,9 @@ public final class MemoryIkeDaemon {
         return associations.values().stream().map(this::view).toList();
     }
 
-    /** An association that stands without all of its child is begun anew. */
+    /**
+     * Initiates an IKE SA for the connection unless a usable or connecting IKE SA exists. An established IKE SA whose CHILD_SA does not cover all selectors of the connection is replaced.
+     */
     void initiate(Connection connection) {
         for (var sa : List.copyOf(associations.values())) {
             if (sa.connection.name().equals(connection.name())) {
@@ -180,7 +187,9 @@ public final class MemoryIkeDaemon {
         remote.changed();
     }
 
-    /** The other end for who initiates this; null when authentication fails. */
+    /**
+     * Returns the responder's end of an IKE SA for the initiator's connection, or null if authentication fails.
+     */
     private @Nullable Sa accept(Connection theirs) {
         for (var own : connections.values()) {
             if (own.localId().equals(theirs.remoteId())
@@ -196,7 +205,9 @@ public final class MemoryIkeDaemon {
         return null;
     }
 
-    /** Forced: this end is gone at once, the peer's when the news reaches it. */
+    /**
+     * Forcibly deletes an IKE SA. The local end is removed immediately, and the peer's end is removed only if the peer is reachable.
+     */
     void terminate(long id) {
         var sa = associations.remove(id);
         if (sa == null) {

@@ -8,7 +8,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The IKE daemons of some nodes, and which of them reach each other. Not for many threads. */
+/**
+ * A fake network that contains the IKE daemons of several nodes and tracks which nodes can reach each other. Not thread-safe.
+ */
 public final class MemoryIkeNetwork {
     private final InstantSource clock;
     private final TreeMap<String, MemoryIkeDaemon> daemons = new TreeMap<>();
@@ -18,7 +20,9 @@ public final class MemoryIkeNetwork {
         this.clock = clock;
     }
 
-    /** The daemon of this node; there from the first mention on. */
+    /**
+     * Returns the daemon of the node, creating the daemon on first use.
+     */
     public MemoryIkeDaemon daemon(String node) {
         return daemons.computeIfAbsent(node, name -> new MemoryIkeDaemon(name, this, clock));
     }
@@ -27,13 +31,17 @@ public final class MemoryIkeNetwork {
         cuts.add(Set.of(node, other));
     }
 
-    /** Undoes all cuts; who was connecting tries again. */
+    /**
+     * Restores all cut links and retries the IKE SAs that are still connecting.
+     */
     public void heal() {
         cuts.clear();
         daemons.values().forEach(MemoryIkeDaemon::retry);
     }
 
-    /** The daemon of the peer, when packets reach it. */
+    /**
+     * Returns the daemon of the peer, or null if the node cannot reach the peer.
+     */
     @Nullable MemoryIkeDaemon reach(String node, String peer) {
         return node.equals(peer) || cuts.contains(Set.of(node, peer)) ? null : daemons.get(peer);
     }

@@ -15,13 +15,17 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** The IPsec port over a {@link MemoryIkeDaemon}. Not for many threads. */
+/**
+ * A fake {@link IpsecBackend} that uses a {@link MemoryIkeDaemon}. Not thread-safe.
+ */
 public final class MemoryIpsec implements IpsecBackend {
     private final MemoryIkeDaemon daemon;
     private final Set<IkeKey> keys;
 
     /**
-     * @param keys whose private halves this node holds
+     * Creates a backend for the given daemon.
+     *
+     * @param keys the public keys for which this node has the private key
      */
     public MemoryIpsec(MemoryIkeDaemon daemon, Collection<IkeKey> keys) {
         this.daemon = daemon;
@@ -68,7 +72,7 @@ public final class MemoryIpsec implements IpsecBackend {
             daemon.connections().values().removeIf(connection -> connection.key().equals(key));
         }
         if (!refused.isEmpty()) {
-            throw new IOException("the IKE daemon refused: " + String.join("; ", refused));
+            throw new IOException("the IKE daemon rejected: " + String.join("; ", refused));
         }
     }
 
@@ -105,7 +109,9 @@ public final class MemoryIpsec implements IpsecBackend {
         daemon.onChange(listener);
     }
 
-    /** Never: this daemon does not go away. */
+    /**
+     * Never calls the listener, because the fake daemon is always available.
+     */
     @Override
     public void onReturn(Runnable listener) {}
 }

@@ -5,7 +5,9 @@ package io.selvedge.driver.memory;
 import io.selvedge.driver.ServiceTable;
 import io.selvedge.driver.ServiceTableContract;
 
-/** The twin keeps the contract. */
+/**
+ * Runs the service table contract against the in-memory fake.
+ */
 class MemoryServiceTableTest extends ServiceTableContract {
     private final MemoryServiceTable table = new MemoryServiceTable();
 

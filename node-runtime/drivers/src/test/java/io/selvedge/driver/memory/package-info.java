@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The drivers' twins in memory: the same ports and the same contract without a machine.
- * Deterministic, no threads, no clock of their own.
+ * In-memory fakes of the drivers. The fakes implement the same interfaces and pass the same contract tests as the real drivers, without a host. They are deterministic, start no threads and use only an injected clock.
  */
 @NullMarked
 package io.selvedge.driver.memory;

@@ -35,8 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * What the filter does to packets. A node has a pod behind cni0, a peer (its fabric address and two
- * pods) behind ipsec0, and the underlay behind eth0; all three devices are veths here.
+ * Tests the effect of the nftables filter on real packets. The node reaches a pod through cni0, a peer (its fabric address and two pods) through ipsec0, and the underlay through eth0. All three devices are veths in this test.
  */
 @Tag("kernel")
 class FilterNetnsIT {
@@ -115,10 +114,10 @@ class FilterNetnsIT {
         assertThat(pings(pod, "10.244.3.10")).isFalse();
         assertThat(pings(peer, "-I 10.244.3.10 10.244.1.10")).isFalse();
         assertThat(pings(pod, "fd44:0:0:3::10")).isFalse();
-        assertThat(driver().observe()).as("nothing to do").isEqualTo(standing);
+        assertThat(driver().observe()).as("observed state is unchanged").isEqualTo(standing);
         assertThat(dropped("pair_dropped")).isEqualTo(3);
         assertThat(driver().strangers())
-                .as("by who they were")
+                .as("dropped packets by source and destination")
                 .containsOnly(
                         entry(strangers("10.244.1.0/24", "10.244.3.0/24"), new NftCounter(1, 84)),
                         entry(strangers("10.244.3.0/24", "10.244.1.0/24"), new NftCounter(1, 84)),
@@ -141,7 +140,9 @@ class FilterNetnsIT {
         assertThat(dropped("pair_dropped")).isEqualTo(3);
     }
 
-    /** A scan of all pods fills the set in a moment. */
+    /**
+     * A scan of all pod addresses quickly fills the set of denied pairs.
+     */
     @Test
     void strangersBeyondThoseThatAreToldApartAreDroppedAllTheSame() throws IOException {
         var tried =
@@ -195,7 +196,9 @@ class FilterNetnsIT {
         assertThat(dropped("pair_dropped")).isPositive();
     }
 
-    /** In both families, and at each port that only nodes reach. */
+    /**
+     * Covers both address families, and the gossip and report ports, which only nodes can reach.
+     */
     @ParameterizedTest
     @CsvSource({
         "7946, 100.71.0.12, 100.71.0.13, 100.71.0.11",
@@ -223,9 +226,9 @@ class FilterNetnsIT {
         assertThat(node.exec("nft list set inet selvedge flooders" + (to.contains(":") ? 6 : 4)))
                 .contains(flooder + " counter packets " + dropped);
         send(other, to, port, limit.burst() / 2);
-        assertThat(dropped("flood_dropped")).as("the other is heard").isEqualTo(dropped);
+        assertThat(dropped("flood_dropped")).as("packets from the other sender are not dropped").isEqualTo(dropped);
         assertThat(dropped("pair_dropped")).isZero();
-        assertThat(driver().observe()).as("nothing to do").isEqualTo(standing);
+        assertThat(driver().observe()).as("observed state is unchanged").isEqualTo(standing);
     }
 
     @Test
@@ -237,7 +240,7 @@ class FilterNetnsIT {
             brake.look(busyTunnels(look), look * TunnelPolicer.LOOK_MILLIS);
         }
         assertThat(brakedAfter("BBBB"))
-                .as("a tunnel that is only busy, behind the same NAT")
+                .as("a busy but well-behaved tunnel from the same NAT address")
                 .isZero();
         assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
         assertThat(brakedAfter("AAAA"))
@@ -245,18 +248,18 @@ class FilterNetnsIT {
 
         brake.look(busyTunnels(3), TunnelPolicer.CALM_MILLIS);
         assertThat(node.exec("nft list tables")).contains(TunnelPolicer.TABLE);
-        node.exec("nft flush set inet selvedge gossip4"); // as after a while at the brake's rate
+        node.exec("nft flush set inet selvedge gossip4"); // as after some time at the policed rate
         send("100.71.0.12", "100.71.0.11", 7946, 8 * FloodLimits.POLICED_PACKETS.tokens());
         brake.look(busyTunnels(3), 2 * TunnelPolicer.CALM_MILLIS);
         assertThat(node.exec("nft list tables"))
-                .as("it goes on, as far as the brake lets it")
+                .as("the flood continues at the policed rate")
                 .contains(TunnelPolicer.TABLE);
         brake.look(busyTunnels(4), 4 * TunnelPolicer.CALM_MILLIS);
         assertThat(node.exec("nft list tables")).doesNotContain(TunnelPolicer.TABLE);
 
         brake.slow(IpAddress.parse("100.71.0.13"));
         brake.look(busyTunnels(4), 5 * TunnelPolicer.CALM_MILLIS);
-        assertThat(brakedAfter("BBBB")).as("one that the node has found").isPositive();
+        assertThat(brakedAfter("BBBB")).as("a tunnel that the node agent asked to police").isPositive();
     }
 
     @Test
@@ -265,7 +268,7 @@ class FilterNetnsIT {
         var echoes = "fping -q -i0 -p0.1 -t10 -S100.71.0.12 -c%d 100.71.0.11 >/dev/null || true";
         brake.look(busyTunnels(0), 0);
         node.exec("ping -q -f -c 3000 -I 100.71.0.11 100.71.0.12");
-        assertThat(dropped("flood_dropped")).as("to answer is no flood").isZero();
+        assertThat(dropped("flood_dropped")).as("echo replies are not a flood").isZero();
         peer.exec("bash", echoes.formatted(5_000));
         brake.look(busyTunnels(1), TunnelPolicer.LOOK_MILLIS);
         assertThat(brake.slowed()).containsExactly(IpAddress.parse("100.71.0.12"));
@@ -273,7 +276,7 @@ class FilterNetnsIT {
         node.exec("nft flush set inet selvedge others4");
         peer.exec("bash", echoes.formatted(10 * FloodLimits.POLICED_PACKETS.tokens()));
         brake.look(busyTunnels(1), 2 * TunnelPolicer.CALM_MILLIS);
-        assertThat(brake.slowed()).as("it goes on").isNotEmpty();
+        assertThat(brake.slowed()).as("the flood continues").isNotEmpty();
         brake.look(busyTunnels(1), 4 * TunnelPolicer.CALM_MILLIS);
         assertThat(brake.slowed()).isEmpty();
     }
@@ -309,7 +312,9 @@ class FilterNetnsIT {
                         .replaceFirst("(?s).*?counter packets (\\d+).*", "$1"));
     }
 
-    /** As fast as it can, whatever is answered. */
+    /**
+     * Sends UDP datagrams from the peer as fast as possible, ignoring ICMP errors.
+     */
     private void send(String from, String to, int port, int datagrams) {
         var via = to.contains(":") ? "via fd44:ffff::1" : "";
         peer.exec(
@@ -433,7 +438,7 @@ class FilterNetnsIT {
 
     private void plan(List<FilterResource> resources) throws IOException {
         var desired = new TreeMap<String, Planned<FilterResource>>();
-        var reason = new Reason("a test wants it", List.of());
+        var reason = new Reason("required by a test", List.of());
         resources.forEach(each -> desired.put(each.key(), new Planned<>(each, reason)));
         var driver = driver();
         driver.apply(Diff.between(driver.observe(), desired));
@@ -454,7 +459,9 @@ class FilterNetnsIT {
         }
     }
 
-    /** Counts what comes in for these addresses. */
+    /**
+     * Installs a counter for incoming packets that are destined for the given addresses.
+     */
     private static void count(NetworkNamespace where, String addresses) {
         where.exec(
                 "nft -f -",
@@ -473,7 +480,9 @@ class FilterNetnsIT {
         return from.succeeds("ping -c 1 -W 1 " + arguments);
     }
 
-    /** Nobody listens, so an answer is a refusal: it shows that packets pass both ways. */
+    /**
+     * Returns whether packets pass in both directions. No process listens on the port, so "connection refused" is the sign of success.
+     */
     private static boolean connects(
             NetworkNamespace from, String protocol, String address, int port) {
         var target = "/dev/%s/%s/%d".formatted(protocol, address, port);

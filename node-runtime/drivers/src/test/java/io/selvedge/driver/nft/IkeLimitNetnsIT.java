@@ -23,7 +23,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** I4: the IKE that a hub takes of nodes behind one address. */
+/**
+ * Tests the IKE rate limits that a cloud node applies to nodes that share one NAT address.
+ */
 @ParameterizedClass
 @ValueSource(strings = {"127.0.0.1", "::1"})
 @Timeout(60)
@@ -84,7 +86,7 @@ class IkeLimitNetnsIT {
 
         hub.exec("nft -f -", "flush ruleset\n" + hub.exec("nft list ruleset"));
         assertThat(heard(HASTY, 4500, 1, _ -> requests.apply(10)))
-                .as("after a host's backup")
+                .as("after the ruleset was saved and restored")
                 .isZero();
     }
 
@@ -94,7 +96,9 @@ class IkeLimitNetnsIT {
         assertThat(heard(HASTY, 4500, 100, ike(35, REQUEST, SIGNED))).isEqualTo(100);
     }
 
-    /** A marker, a header, and a number where the first encrypted bytes of a fragment are. */
+    /**
+     * Returns a factory for IKE packets. Each packet has the non-ESP marker, an IKE header, and the given number at the offset of a fragment's first encrypted bytes.
+     */
     private static IntFunction<ByteBuffer> ike(int exchange, int flags, int size) {
         return number ->
                 ByteBuffer.allocate(size)
@@ -103,7 +107,9 @@ class IkeLimitNetnsIT {
                         .putInt(4 + 28 + 8 + 8, number);
     }
 
-    /** Each is followed by an empty datagram, which tells that nothing more will come. */
+    /**
+     * Sends packets between two ports and returns how many were delivered. Each packet is followed by an empty datagram, so that the receiver can detect a drop without a timeout.
+     */
     private int heard(int from, int to, int times, IntFunction<ByteBuffer> message)
             throws IOException {
         try (var sender = bound(from);

@@ -17,7 +17,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Prefixes are drawn from sixteen addresses, so that every way to overlap comes up. */
+/**
+ * Property tests for {@link IntervalCover}. Prefixes are generated from only 16 addresses, so that every kind of overlap occurs.
+ */
 class IntervalCoverProperties {
     @Property
     void whatStandsNeverOverlapsAndMatchesTheSame(@ForAll("planned") Set<Element> planned) {
@@ -42,7 +44,9 @@ class IntervalCoverProperties {
         assertThat(IntervalCover.of(planned).planned()).isEqualTo(new TreeSet<>(planned));
     }
 
-    /** Nothing that somebody left of a covered element may go unnoticed. */
+    /**
+     * After another program deletes one set element, all remaining parts of a covered element must still be observed.
+     */
     @Property
     void whatIsLeftAfterALossIsStillSeen(@ForAll("planned") Set<Element> planned) {
         var cover = IntervalCover.of(planned);

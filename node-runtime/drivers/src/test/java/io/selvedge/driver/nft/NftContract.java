@@ -11,7 +11,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The filter of an edge, in both families, with pairs that overlap in every way. */
+/**
+ * The driver contract for nftables drivers. The plans describe the filter of a dual-stack edge node, with address pairs that overlap in every possible way.
+ */
 abstract class NftContract extends DriverContract<FilterResource> {
     static final FilterResource.Skeleton SKELETON = skeleton("ipsec0");
 

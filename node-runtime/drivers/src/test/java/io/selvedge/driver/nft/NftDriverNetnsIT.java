@@ -44,7 +44,8 @@ class NftDriverNetnsIT extends NftContract {
         }
         var lost = IntervalCover.of(List.of(Element.parse(key).findFirst().orElseThrow()));
         var all = NftTable.parse(node.exec("nft -j list table inet selvedge")).cover();
-        // What is covered does not stand as such: its neighbours' pieces go instead.
+        // A covered element is not in the set itself, so delete the installed elements that overlap
+        // it.
         for (var element : all.standing()) {
             var box = lost.standing().first().box();
             if (element.set() == lost.standing().first().set()

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A pod on one side of a node, and what a tunnel leads to on the other. */
+/**
+ * Tests the alarm for unanswered pod traffic. The node forwards packets between a pod and a peer on the far side of a tunnel device.
+ */
 @Tag("kernel")
 class NftQuotaAlarmNetnsIT {
     private final NetworkNamespace pod = NetworkNamespace.create("machine-u");
@@ -51,7 +53,7 @@ class NftQuotaAlarmNetnsIT {
             await().until(() ->
                     node.exec("nft list tables").contains(NftQuotaAlarm.UNANSWERED.table()));
 
-            assertThat(talks()).as("refused, which is an answer").isFalse();
+            assertThat(talks()).as("the connection is refused, which is a response").isFalse();
             await().during(Duration.ofMillis(1_500)).until(() -> signs.get() == 0);
 
             peer.exec("iptables -A INPUT -p tcp -j DROP");

@@ -49,7 +49,9 @@ class NftScriptTest {
         assertThat(NftScript.change(table, elements(new MemoryNftTest().first()))).isEmpty();
     }
 
-    /** Else each first packet of a stranger would have the filter made anew. */
+    /**
+     * Otherwise, the first packet of every newly denied pair would cause the filter to be rebuilt.
+     */
     @Test
     void whoIsCountedIsNoChangeOfTheTable() throws IOException {
         var before = strangers("");

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Whichever hook a host's firewall drops at, its chain is named, and nothing of ours stays. */
+/**
+ * Tests that a packet trace reports the firewall chain that drops a packet, at any netfilter hook, and that the trace leaves no table on the host.
+ */
 @Tag("kernel")
 class PacketTraceNetnsIT {
     private static final Flow PINGS =
@@ -51,7 +53,9 @@ class PacketTraceNetnsIT {
         assertThat(pings()).isEqualTo(new Trail(true, false, true, "eth0", null, null));
     }
 
-    /** People paste them. */
+    /**
+     * Users paste the suggested commands into a shell, so the commands must work unchanged.
+     */
     @Test
     void theCommandsThatAreToldDoWhatTheySay() throws IOException {
         node.exec("iptables -A INPUT -p icmp -j DROP");
@@ -60,7 +64,7 @@ class PacketTraceNetnsIT {
         var seen = pings();
         assertThat(seen.left()).as(drop.toString()).isTrue();
         assertThat(node.exec("iptables -S INPUT"))
-                .as("who had the chain before can still read it")
+                .as("iptables can still read the chain")
                 .contains("-s 192.0.2.2/32", "-j DROP");
 
         node.exec("sysctl -qw net.ipv4.ip_forward=1");

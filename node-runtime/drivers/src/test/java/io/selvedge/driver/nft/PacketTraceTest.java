@@ -10,7 +10,9 @@ import io.selvedge.model.IpAddress;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What {@code nft monitor trace} prints. */
+/**
+ * Tests the parsing of {@code nft monitor trace} output.
+ */
 class PacketTraceTest {
     private static final Flow THERE = flow("10.244.1.254", "10.244.4.254");
 

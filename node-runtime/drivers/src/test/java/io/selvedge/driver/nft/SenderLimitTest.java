@@ -12,14 +12,18 @@ import io.selvedge.replication.gossip.SignedDatagram;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** The kernel cuts off nobody to whom the node itself would still listen. */
+/**
+ * Tests that the nftables rate limit never drops packets from a sender that stays within the node agent's own rate limit.
+ */
 public class SenderLimitTest {
     @Test
     void whoeverGossipsWithinItsBudgetIsHeard() {
         assertLoose(FloodLimits.NFT_GOSSIP, GossipSettings.DEFAULT.receiveRate());
     }
 
-    /** Sends the shortest datagrams as fast as it can, first at once and then for a minute. */
+    /**
+     * Asserts that a packet rate limit allows at least twice as many datagrams as a byte budget does. Simulates a sender of the smallest datagrams at the highest allowed rate, first in one burst and then for one minute.
+     */
     public static void assertLoose(Rate limit, Rate bytes) {
         var rates = new KeyedLimiter<String>(bytes);
         int atOnce = 0;

@@ -27,7 +27,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** I4: the TCP that a hub takes of two edges, and of a node that holds the authority. */
+/**
+ * Tests the rate limits that a cloud node applies to Akka cluster TCP traffic from two edge nodes and from a node that hosts the authority.
+ */
 @ParameterizedClass
 @ValueSource(strings = {"100.71.0.", "fd71::"})
 @Timeout(60)
@@ -51,7 +53,7 @@ class StreamLimitNetnsIT {
     @BeforeEach
     void build() {
         NetworkNamespace.wire(hub, "ipsec0", peers, "ipsec0");
-        peers.exec("ip link set ipsec0 gso_max_segs 1"); // as out of a tunnel
+        peers.exec("ip link set ipsec0 gso_max_segs 1"); // one segment per packet, as from a tunnel
         var length = fabric.contains(":") ? "/64" : "/16";
         for (int node = HUB; node <= AUTHORITY; node++) {
             (node == HUB ? hub : peers)
@@ -97,7 +99,7 @@ class StreamLimitNetnsIT {
 
             pass(server, EDGE, 3 * burst / 2 / 4_000, 4_000);
             assertThat(hub.exec("nft list counter inet selvedge flood_dropped"))
-                    .as("no alert")
+                    .as("rate limiting is not counted as a flood")
                     .contains("packets 0 ");
             assertThat(paced()).containsExactly(EDGE);
         }

@@ -4,7 +4,9 @@ package io.selvedge.driver.pods;
 
 import java.io.IOException;
 
-/** What reads the answers of a container runtime, for the fuzzer. */
+/**
+ * Exposes the parser for container runtime (CRI) responses to the fuzzer.
+ */
 public final class CriParsers {
     private CriParsers() {}
 

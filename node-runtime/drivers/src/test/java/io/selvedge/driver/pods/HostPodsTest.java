@@ -32,8 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Whom a node believes about its pods (S3). {@code roll.sh} asks a real containerd and a real
- * kubelet.
+ * Tests which sources a node trusts for information about its pods, using a fake container runtime and a fake kubelet. {@code roll.sh} covers a real containerd and a real kubelet.
  */
 class HostPodsTest {
     private static final IpAddress ADDRESS = IpAddress.parse("10.244.1.7");
@@ -189,16 +188,18 @@ class HostPodsTest {
                 .start(() -> {
                     while (server.isOpen()) {
                         try (var client = server.accept()) {
-                            answer(client);
+                            respond(client);
                         } catch (IOException ended) {
-                            // By its client, or for good.
+                            // The client disconnected, or the server was closed.
                         }
                     }
                 });
     }
 
-    /** One frame of data that ends the stream. */
-    private void answer(SocketChannel client) throws IOException {
+    /**
+     * Answers a gRPC request with a single HTTP/2 DATA frame that ends the stream.
+     */
+    private void respond(SocketChannel client) throws IOException {
         var question = ByteBuffer.allocate(2_048);
         client.read(question);
         var text = new String(question.array(), StandardCharsets.ISO_8859_1);
@@ -218,7 +219,9 @@ class HostPodsTest {
         }
     }
 
-    /** Numbers of fields, each followed by a text or a message. */
+    /**
+     * Encodes a protobuf message. The arguments are pairs of a field number and a value, which is a string or an encoded message.
+     */
     private static byte[] message(Object... fields) throws IOException {
         var bytes = new ByteArrayOutputStream();
         var out = CodedOutputStream.newInstance(bytes);

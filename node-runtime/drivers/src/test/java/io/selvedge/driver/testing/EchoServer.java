@@ -17,12 +17,11 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers on TCP and UDP 8080 of one address with that address and the client's, as the server sees
- * it. Make it, and ask, by {@link NetworkNamespace#inside}.
+ * A test server that listens on TCP and UDP port 8080 of one address, and replies with its own address and the client address that it observes. Create the server and call the client methods within {@link NetworkNamespace#inside}.
  */
 public final class EchoServer implements AutoCloseable {
     public static final String REFUSED = "refused";
-    public static final String SILENT = "silent";
+    public static final String SILENT = "timeout";
 
     private static final int PATIENCE_MILLIS = 1_500;
 
@@ -61,7 +60,7 @@ public final class EchoServer implements AutoCloseable {
                         try {
                             serving.once();
                         } catch (IOException ended) {
-                            // By its client, or for good.
+                            // The client disconnected, or the server was closed.
                         }
                     }
                 });
@@ -72,7 +71,9 @@ public final class EchoServer implements AutoCloseable {
                 .getBytes(StandardCharsets.UTF_8);
     }
 
-    /** From whichever address, unless one is named. */
+    /**
+     * Connects over TCP and returns the server's reply, {@link #REFUSED} or {@link #TIMED_OUT}. If {@code source} is null, the kernel chooses the source address.
+     */
     public static String connect(@Nullable String source, String to, int port) {
         try (var socket = new Socket()) {
             socket.bind(
@@ -87,7 +88,9 @@ public final class EchoServer implements AutoCloseable {
         }
     }
 
-    /** A UDP flow. */
+    /**
+     * Opens a UDP socket that is connected to the given address and port.
+     */
     public static DatagramSocket flow(String to, int port) {
         try {
             var socket = new DatagramSocket();
@@ -99,6 +102,9 @@ public final class EchoServer implements AutoCloseable {
         }
     }
 
+/**
+     * Sends one datagram and returns the server's reply, {@link #REFUSED} or {@link #TIMED_OUT}.
+     */
     public static String ask(DatagramSocket flow) {
         try {
             flow.send(new DatagramPacket(new byte[1], 1));

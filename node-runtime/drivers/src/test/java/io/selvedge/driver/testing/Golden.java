@@ -10,8 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Compares texts with files below {@code src/test/resources/golden}. Run with {@code
- * -Dgolden.write=true} to accept what is rendered now, and read the difference in git.
+ * Compares text with golden files under {@code src/test/resources/golden}. Run with {@code -Dgolden.write=true} to overwrite the files with the current output, then review the diff in git.
  */
 public final class Golden {
     private static final Path FOLDER = Path.of("src/test/resources/golden");

@@ -18,7 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** A network namespace of its own for one test; closing it deletes it with all devices. */
+/**
+ * A network namespace for a single test. Closing this object deletes the namespace and all of its devices.
+ */
 public final class NetworkNamespace implements AutoCloseable {
     private static final AtomicInteger NEXT = new AtomicInteger();
     private static final Commands HOST = new Commands(List.of());
@@ -31,7 +33,9 @@ public final class NetworkNamespace implements AutoCloseable {
         this.commands = new Commands(List.of("nsenter", "--net=/run/netns/" + name));
     }
 
-    /** Makes a namespace, named with the prefix, the process and a number; lo is up. */
+    /**
+     * Creates a namespace whose name consists of the prefix, the process id and a counter. The loopback device is up.
+     */
     public static NetworkNamespace create(String prefix) {
         var pid = ProcessHandle.current().pid();
         var made = new NetworkNamespace(prefix + "-" + pid + "-" + NEXT.incrementAndGet());
@@ -48,12 +52,16 @@ public final class NetworkNamespace implements AutoCloseable {
         return Path.of("/var/run/netns", name);
     }
 
-    /** Runs commands inside. */
+    /**
+     * Returns a command runner that executes commands inside this namespace.
+     */
     public Commands commands() {
         return commands;
     }
 
-    /** Runs a command inside, which must succeed; words are separated by spaces, no quotes. */
+    /**
+     * Runs a command inside this namespace and returns its output. Throws if the command fails. Arguments are split at spaces, and quoting is not supported.
+     */
     public String exec(String command) {
         return run(commands, "", command);
     }
@@ -62,7 +70,9 @@ public final class NetworkNamespace implements AutoCloseable {
         return run(commands, input, command);
     }
 
-    /** Whether a command inside succeeds. */
+    /**
+     * Runs a command inside this namespace and returns whether it exited with status 0.
+     */
     public boolean succeeds(String command) {
         try {
             return commands.attempt(Map.of(), "", List.of(command.split(" ", -1))).exit() == 0;
@@ -71,7 +81,9 @@ public final class NetworkNamespace implements AutoCloseable {
         }
     }
 
-    /** Makes something in a thread that is inside, as all are that it starts. */
+    /**
+     * Calls the supplier on a new thread inside this namespace and returns the result. Threads that the supplier starts are also inside this namespace.
+     */
     public <T> T inside(Supplier<T> make) {
         return CompletableFuture.supplyAsync(
                         () -> {
@@ -82,7 +94,7 @@ public final class NetworkNamespace implements AutoCloseable {
                 .join();
     }
 
-    @SuppressWarnings("restricted") // Java has no setns(2)
+    @SuppressWarnings("restricted") // Java has no API for setns(2)
     private void enter() {
         var linker = Linker.nativeLinker();
         var libc = linker.defaultLookup();
@@ -102,14 +114,16 @@ public final class NetworkNamespace implements AutoCloseable {
             linker.downcallHandle(libc.findOrThrow("close"), FunctionDescriptor.ofVoid(JAVA_INT))
                     .invoke(file);
             if (code != 0) {
-                throw new IOException("setns is refused");
+                throw new IOException("setns failed");
             }
         } catch (Throwable failed) {
-            throw new IllegalStateException("cannot enter " + name, failed);
+            throw new IllegalStateException("cannot enter network namespace " + name, failed);
         }
     }
 
-    /** Joins two namespaces by a veth pair; both ends are up. */
+    /**
+     * Connects two namespaces with a veth pair and brings both ends up.
+     */
     public static void wire(NetworkNamespace a, String inA, NetworkNamespace b, String inB) {
         host(
                 "ip link add %s netns %s type veth peer name %s netns %s"

@@ -20,15 +20,17 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge node adopt}: an edge of FabEdge becomes one of ours, under its pods (O7). */
+/**
+ * Implements {@code selvedge node adopt}, which migrates an edge host from FabEdge to Selvedge while its pods keep running.
+ */
 @Command(
         name = "adopt",
         description = {
-            "Put aside what FabEdge's agent left on this edge, and take its bridge and its pods' addresses",
-            "over. A pod of Selvedge does so by itself; 'selvedge node uninstall --to-fabedge' undoes it."
+            "Migrate this edge host from FabEdge without restarting its pods. Backs" + " up FabEdge's network configuration and takes over its bridge and pod" + " addresses.",
+            "The Selvedge agent pod does this automatically. To undo it, run" + " 'selvedge node uninstall --to-fabedge'."
         },
         footer = {
-            "Once FabEdge's agent has ended, before the node starts:",
+            "After stopping the FabEdge agent and before starting the Selvedge node:",
             "  selvedge node adopt"
         })
 final class AdoptCommand implements Callable<Integer> {
@@ -57,9 +59,9 @@ final class AdoptCommand implements Callable<Integer> {
             former.adopt();
             CommandSummary.print(
                     spec.commandLine().getOut(),
-                    "FabEdge's routes, chains, sets and conflist are in %s; pods stay on %s, in %s"
+                    ("FabEdge's routes, chains, sets and CNI conflist were backed up" + " to %s; the pods remain on bridge %s with the CIDRs %s")
                             .formatted(former.kept(), attachment.bridge(), attachment.podCidrs()),
-                    "they reach other nodes once this one runs");
+                    "the pods can reach other nodes once the Selvedge agent runs on" + " this host");
         }
         return ExitCode.DONE.code();
     }
@@ -68,14 +70,14 @@ final class AdoptCommand implements Callable<Integer> {
         var cidrs = former.attachment().podCidrs();
         if (!cidrs.equals(grant.podCidrs())) {
             throw refused(
-                    "FabEdge has this edge's pods in %s, and it is granted %s: have its Node say the former, by the annotation fabedge.io/subnets"
+                    ("FabEdge uses the pod CIDRs %s on this host, but the node was" + " granted %s: set the annotation fabedge.io/subnets on the Node" + " to FabEdge's CIDRs")
                             .formatted(cidrs, grant.podCidrs()));
         }
         for (var cidr : cidrs) {
             var probe = cidr.probe();
             if (probe != null && former.hasGiven(probe)) {
                 throw refused(
-                        "a pod has %s, by which this edge is to answer probes: restart that pod"
+                        ("a pod uses the address %s, which this node needs for" + " health probes: restart that pod")
                                 .formatted(probe));
             }
         }
@@ -83,7 +85,7 @@ final class AdoptCommand implements Callable<Integer> {
             new DatagramSocket(IKE).close();
         } catch (BindException held) {
             throw refused(
-                    "FabEdge's strongSwan still has UDP 500: end its agent, as 'selvedge migrate take' does");
+                    "FabEdge's strongSwan is still listening on UDP port 500: stop" + " the FabEdge agent, for example with 'selvedge migrate take'");
         }
     }
 

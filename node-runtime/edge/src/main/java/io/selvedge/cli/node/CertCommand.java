@@ -36,10 +36,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge cert}: the certificates of a node's cluster plane (O2). */
+/**
+ * Implements {@code selvedge cert}, which shows and verifies the TLS certificates that a node uses in the Akka cluster.
+ */
 @Command(
         name = "cert",
-        description = "Look at the certificates of this machine's node; no tunnel rests on them.",
+        description = "Inspect the TLS certificates of the local node. IPsec tunnels do not" + " depend on these certificates.",
         footer = {"  selvedge cert view", "  selvedge cert verify"})
 final class CertCommand extends CommandGroup {
     private static final Integer ADDRESS = 7;
@@ -48,12 +50,12 @@ final class CertCommand extends CommandGroup {
 
     @Command(
             description =
-                    "Tell what the node's certificate says, and those of the CAs that it believes.",
+                    "Show the node's certificate and the certificates of the CAs" + " that it trusts.",
             footer = {"  selvedge cert view", "  selvedge cert view edge1.crt -o json"})
     int view(
             @Mixin InstalledNode node,
             @Mixin OutputOption output,
-            @Parameters(arity = "0..1", paramLabel = "FILE", description = "Another, in PEM.")
+            @Parameters(arity = "0..1", paramLabel = "FILE", description = "PEM certificate to show instead of the node's certificates.")
                     @Nullable Path file)
             throws IOException, GeneralSecurityException {
         var certificates = new ArrayList<>(List.of(certificate(node, file)));
@@ -61,7 +63,7 @@ final class CertCommand extends CommandGroup {
             certificates.addAll(believed(node));
         }
         var all = new ArrayList<Map<String, Object>>();
-        var table = new Table("SUBJECT", "ISSUER", "CA", "NAMES", "KEY", "FROM", "UNTIL");
+        var table = new Table("SUBJECT", "ISSUER", "CA", "NAMES", "KEY", "NOT BEFORE", "NOT AFTER");
         for (var certificate : certificates) {
             all.add(fields(certificate));
             var shown = new JsonView(all.getLast());
@@ -73,7 +75,7 @@ final class CertCommand extends CommandGroup {
                     shown.text("key"),
                     shown.time("notBefore"),
                     certificate.getNotAfter().toInstant().equals(Certificates.NEVER)
-                            ? "no end"
+                            ? "never expires"
                             : shown.time("notAfter"));
         }
         output.print(
@@ -83,8 +85,8 @@ final class CertCommand extends CommandGroup {
 
     @Command(
             description = {
-                "Check that a CA which this node believes has signed its certificate, that it is in its time, and of",
-                "its key and fabric address. Ends with 1 when not."
+                "Verify the node's certificate. Checks that a trusted CA signed it," + " that it is within its validity period,",
+                "and that it matches the node's key and fabric address. Exits with" + " 1 if a check fails."
             },
             footer = {"  selvedge cert verify", "  selvedge cert verify edge1.crt"})
     int verify(
@@ -92,26 +94,26 @@ final class CertCommand extends CommandGroup {
             @Parameters(
                             arity = "0..1",
                             paramLabel = "FILE",
-                            description = "Another node's, in PEM: its CA and its time.")
+                            description = "PEM certificate of another node to verify instead." + " Only its CA and validity period are checked.")
                     @Nullable Path file)
             throws IOException, GeneralSecurityException {
         var certificate = certificate(node, file);
         var wrong = new ArrayList<String>();
         if (believed(node).stream().noneMatch(issuer -> Certificates.isOf(certificate, issuer))) {
-            wrong.add("no CA that this node believes has signed it");
+            wrong.add("the certificate is not signed by a CA that this node trusts");
         }
         var now = Instant.now();
         if (now.isAfter(certificate.getNotAfter().toInstant())) {
-            wrong.add("it has run out, and is renewed when the authority reaches its node");
+            wrong.add("the certificate has expired; it is renewed automatically when the" + " authority can reach its node");
         } else if (now.isBefore(certificate.getNotBefore().toInstant())) {
-            wrong.add("it is not in its time yet: see to this machine's clock");
+            wrong.add("the certificate's validity period has not started yet: check this host's clock");
         }
         if (file == null) {
             var grant = Identity.load(node.settings().enrolment()).grant();
             if (!IkeKeys.ikeKey(certificate.getPublicKey()).equals(grant.ikeKey())
                     || !isFor(certificate, grant.fabricAddress())) {
                 wrong.add(
-                        "it is not of the key and the address in this node's grant: have the node join again");
+                        "the certificate does not match the key and fabric address" + " in this node's grant: join the node again with 'selvedge" + " join'");
             }
         }
         var subject = certificate.getSubjectX500Principal().getName();

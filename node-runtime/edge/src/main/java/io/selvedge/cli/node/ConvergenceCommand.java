@@ -20,17 +20,19 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge convergence}: who carries what is wanted, and how long changes take. */
+/**
+ * Implements {@code selvedge convergence}, which shows which nodes have applied the desired state and how long changes take to propagate.
+ */
 @Command(
         name = "convergence",
         description = {
-            "How long changes take on the nodes of each site, until the kernel holds them and until packets",
-            "pass again, and who is behind; or who carries one CHANGE. On an edge, of its own node. Ends",
-            "with 1 when somebody is behind, or does not answer."
+            "Show configuration propagation latency per site and list out-of-date" + " nodes. Latency is measured until a change is applied to the kernel" + " and until the tunnels are healthy again.",
+            "With CHANGE, show which nodes have applied that change. On an edge" + " node, only that node is shown.",
+            "Exits with 1 if a node is out of date or does not respond."
         },
         footer = {
             "  selvedge convergence",
-            "Of the change that 'selvedge apply' named:",
+            "For one change, using the ID that 'selvedge apply' printed:",
             "  selvedge convergence 5e1f0c3a -o json"
         })
 public final class ConvergenceCommand implements Callable<Integer> {
@@ -40,7 +42,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "CHANGE",
-            description = "Its id as 'apply' prints it, or how that begins; one of the last 16.")
+            description = "ID or ID prefix of one of the last 16 changes, as printed by 'selvedge apply'.")
     private @Nullable String change;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -74,11 +76,11 @@ public final class ConvergenceCommand implements Callable<Integer> {
         var table =
                 new Table(
                         "SITE",
-                        "CARRY",
+                        "CONVERGED",
                         "CHANGES",
                         "TO KERNEL P50",
                         "P99",
-                        "UNTIL CARRIES P50",
+                        "TO HEALTHY P50",
                         "P99");
         for (var site : sites) {
             var kernel = times(site, "toKernel");
@@ -99,7 +101,9 @@ public final class ConvergenceCommand implements Callable<Integer> {
         return Objects.requireNonNull(site.object(field), field);
     }
 
-    /** An empty cell where nothing was timed. */
+    /**
+     * Formats a latency percentile as a table cell. The cell is empty if no change was measured.
+     */
     private static String within(JsonView times, String field) {
         return times.number("changes") == 0 || times.fields().get(field) != null
                 ? seconds(times, field)
@@ -117,7 +121,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
     }
 
     private static Table behind(List<JsonView> nodes) {
-        var table = new Table("NODE", "SITE", "STATE", "WANTS", "CARRIES", "SINCE", "WHY");
+        var table = new Table("NODE", "SITE", "STATE", "DESIRED", "APPLIED", "SINCE", "REASON");
         for (var node : nodes) {
             table.row(
                     node.text("node"),
@@ -133,7 +137,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
 
     private static Table timed(List<JsonView> nodes) {
         var table =
-                new Table("NODE", "SITE", "STATE", "TO KERNEL", "UNTIL CARRIES", "SINCE", "WHY");
+                new Table("NODE", "SITE", "STATE", "TO KERNEL", "TO HEALTHY", "SINCE", "REASON");
         for (var node : nodes) {
             table.row(
                     node.text("node"),
@@ -149,16 +153,16 @@ public final class ConvergenceCommand implements Callable<Integer> {
 
     private static String sum(@Nullable JsonView change, List<JsonView> sites) {
         if (change == null) {
-            return "%d of %d nodes carry what is wanted"
+            return "%d of %d nodes have converged to the desired state"
                     .formatted(
                             sites.stream().mapToLong(site -> site.number("carrying")).sum(),
                             sites.stream().mapToLong(site -> site.number("nodes")).sum());
         }
         var at = change.time("at");
-        return "change %s%s: %d of %d nodes carry it"
+        return "change %s%s: applied and healthy on %d of %d nodes"
                 .formatted(
                         change.text("id"),
-                        at.isEmpty() ? "" : " of " + at,
+                        at.isEmpty() ? "" : " from " + at,
                         change.number("carrying"),
                         change.number("nodes"));
     }

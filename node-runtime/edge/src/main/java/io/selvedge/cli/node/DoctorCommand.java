@@ -16,12 +16,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge doctor}: how nodes fare by their own checks. */
+/**
+ * Implements {@code selvedge doctor}, which collects and prints the results of every node's health checks.
+ */
 @Command(
         name = "doctor",
         description = {
-            "Ask all nodes how they fare by their own checks, and list what is wrong (!), and what carries",
-            "but not as planned (-); on an edge, of its own node. Ends with 1 when something is wrong."
+            "Run health checks on all nodes and list the problems. Errors are" + " marked with '!', and warnings about things that work but not as" + " planned with '-'.",
+            "On an edge node, only that node is checked. Exits with 1 if there is an error."
         },
         footer = {"  selvedge doctor", "  selvedge doctor -o json"})
 public final class DoctorCommand implements Callable<Integer> {
@@ -59,14 +61,14 @@ public final class DoctorCommand implements Callable<Integer> {
                     name,
                     node.text("health"),
                     problem.isEmpty()
-                            ? "%d of %d carry"
+                            ? "%d of %d healthy"
                                     .formatted(node.number("carrying"), node.number("tunnels"))
                             : "",
-                    problem.isEmpty() ? node.flag("current") ? "held" : "behind" : "");
+                    problem.isEmpty() ? node.flag("current") ? "synced" : "outdated" : "");
             wrong.append(problem.isEmpty() ? "" : "! %s%n".formatted(problem));
             if (problem.isEmpty() && !node.flag("current")) {
                 wrong.append(
-                        "! %s: it has yet to hear of the latest records, as for seconds after each change%n"
+                        ("! %s: the node has not applied the latest records yet;" + " this is normal for a few seconds after a change%n")
                                 .formatted(name));
             }
             node.texts("wrong").forEach(each -> wrong.append("! %s: %s%n".formatted(name, each)));
@@ -74,7 +76,7 @@ public final class DoctorCommand implements Callable<Integer> {
         }
         long well = nodes.stream().filter(DoctorCommand::isWell).count();
         problems.forEach(each -> wrong.append("! %s%n".formatted(each)));
-        return "%s%s%d of %d nodes are well%s%n"
+        return "%s%s%d of %d nodes are healthy%s%n"
                 .formatted(
                         table,
                         wrong,
@@ -82,6 +84,6 @@ public final class DoctorCommand implements Callable<Integer> {
                         nodes.size(),
                         problems.isEmpty()
                                 ? ""
-                                : ", and not all that is wanted counts; see: selvedge get");
+                                : ", but part of the desired state was not accepted;" + " for details, run: selvedge get");
     }
 }

@@ -10,12 +10,14 @@ import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
 
-/** {@code selvedge explain}: all links between two nodes' pods. */
+/**
+ * Implements {@code selvedge explain}, which shows each step that traffic depends on between the pods of two nodes.
+ */
 @Command(
         name = "explain",
         description = {
-            "Why packets of A's pods reach B's, or do not: each link with the records behind it, told",
-            "by both nodes. Ends with 1 where a link is broken."
+            "Explain why pods on node A can or cannot reach pods on node B. Lists" + " each link of the path, such as the route, the tunnel and the" + " firewall, with the records that configure it,",
+            "as reported by both nodes. Exits with 1 if a link is broken."
         },
         footer = {"  selvedge explain edge1 edge2", "  selvedge explain edge1 10.244.2.7 -o json"})
 public final class ExplainCommand extends PairCommand {
@@ -49,7 +51,9 @@ public final class ExplainCommand extends PairCommand {
         return text.toString();
     }
 
-    /** Without its words, in which seconds go by. */
+    /**
+     * Returns a key for detecting whether a link has changed. The key omits the link's message, because the message contains elapsed times.
+     */
     private static String gist(JsonView way, JsonView link) {
         return String.join(
                 "|",
@@ -61,7 +65,7 @@ public final class ExplainCommand extends PairCommand {
     }
 
     private static String table(List<JsonView> links) {
-        var table = new Table("LINK", "STATE", "WHY", "RECORDS");
+        var table = new Table("LINK", "STATE", "REASON", "RECORDS");
         var fixes = new StringBuilder();
         for (var link : links) {
             table.row(

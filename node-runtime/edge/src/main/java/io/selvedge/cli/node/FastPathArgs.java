@@ -20,12 +20,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * {@code status}, {@code explain} or {@code why-not} as they are mostly typed. Somebody waits for
- * them, and picocli takes longer to start than they to be answered. So these are read here; any
- * other spelling, and every mistake, is left to picocli.
- *
- * @param nodes as many as the command takes
- * @param whom values of the options that say who is asked, in the order of {@link #WHOM}
+ * The parsed arguments of a {@code status}, {@code explain} or {@code why-not} command in its most common form.
+ * <p>Starting picocli takes longer than answering these commands, so this class parses them by hand. Any other syntax, and every usage error, is left to picocli.
+ * @param nodes the positional arguments, exactly as many as the command takes
+ * @param whom the values of the options that select the node to query, in the order of {@link #WHOM}
  */
 public record FastPathArgs(
         String command,
@@ -38,7 +36,9 @@ public record FastPathArgs(
     private static final List<String> WHOM = List.of("--lab", "--config", "--socket");
     private static final Set<String> FORMATS = Set.of("text", "json");
 
-    /** Which of these the commands take that answers mostly name; picocli knows of the others. */
+    /**
+     * The target options accepted by the commands that hints most often mention. For other commands, the options are looked up with picocli.
+     */
     private static final Map<String, Set<String>> HINTED =
             Map.of(
                     "doctor",
@@ -50,13 +50,17 @@ public record FastPathArgs(
                     "nodes",
                     Set.of("--lab", "--config"));
 
-    /** What the command of a question does. */
+    /**
+     * A command that is ready to run: it prints its result and returns the exit code.
+     */
     @FunctionalInterface
     public interface Answer {
         ExitCode print(PrintWriter out) throws IOException;
     }
 
-    /** Null for all else. */
+    /**
+     * Parses the command line, or returns null if it has to be parsed by picocli.
+     */
     public static @Nullable FastPathArgs of(String... args) {
         var wanted = args.length == 0 ? null : NODES.get(args[0]);
         if (wanted == null) {
@@ -94,12 +98,16 @@ public record FastPathArgs(
                 : null;
     }
 
-    /** To picocli, an {@code @} begins the name of a file with more arguments. */
+    /**
+     * Returns whether an argument is a plain value. Picocli treats an argument that starts with {@code @} as the name of a file with more arguments.
+     */
     private static boolean isWord(String argument) {
         return !argument.isEmpty() && !argument.startsWith("-") && !argument.startsWith("@");
     }
 
-    /** Null where there is none, also for a path that cannot be one: picocli names its option. */
+    /**
+     * Returns the command to run for these arguments, or null to fall back to picocli. An invalid path also gives null, so that picocli can report the offending option.
+     */
     public @Nullable Answer answer(Function<FastPathArgs, @Nullable Answer> answers) {
         try {
             return answers.apply(this);
@@ -109,10 +117,9 @@ public record FastPathArgs(
     }
 
     /**
-     * Prints an answer, or why there is none, as any command does.
-     *
-     * @param commands a root that has the subcommand of a name, for those that an answer names
-     * @return the code to end with
+     * Runs the command and prints its result or error in the same format as any other command.
+     * @param commands returns a root command that has the named subcommand; used to complete the commands mentioned in the output
+     * @return the process exit code
      */
     public int print(
             Answer answer,

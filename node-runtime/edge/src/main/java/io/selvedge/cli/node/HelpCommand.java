@@ -9,15 +9,17 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge help}: the same as a command's {@code --help}, for those who ask it first. */
+/**
+ * Implements {@code selvedge help}, which prints the same text as a command's {@code --help} option.
+ */
 @Command(
         name = "help",
-        description = "Tell what a command does, as its --help does.",
+        description = "Show help for a command. This is the same as the command's --help option.",
         footer = {"  selvedge help", "  selvedge help install"})
 final class HelpCommand implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
 
-    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "Which one; else all.")
+    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "Command to show help for (default: list all commands).")
     private List<String> names = List.of();
 
     @Override
@@ -28,7 +30,7 @@ final class HelpCommand implements Runnable {
             if (next == null) {
                 throw new ParameterException(
                         line,
-                        "'%s' is no command of '%s'"
+                        "unknown command '%s' for '%s'"
                                 .formatted(name, line.getCommandSpec().qualifiedName()));
             }
             line = next;

@@ -19,12 +19,13 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParseResult;
 
 /**
- * What a command prints, where the commands that it names can be pasted: they are about the same
- * fabric as this one. Under {@code --lab demo}, {@code 'selvedge status'} becomes {@code 'selvedge
- * status --lab demo'}. A command is known by its quotes, or as the end of a line after a colon.
+ * A writer that adds the current target options to the commands suggested in CLI output, so that they can be pasted and address the same fabric. For example, with {@code --lab demo}, {@code 'selvedge status'} becomes {@code 'selvedge status --lab demo'}.
+ * <p>A suggested command is recognized if it is in single quotes, or if it follows a colon and runs to the end of the line.
  */
 final class Hints extends StringWriter {
-    /** What says whom a command is about. */
+    /**
+     * The options that select the fabric or node on which a command operates.
+     */
     private static final List<String> WHOM =
             List.of("--lab", "--config", "--socket", "--api", "--enrolment");
 
@@ -43,9 +44,8 @@ final class Hints extends StringWriter {
     }
 
     /**
-     * Has a call print so. Documents for programs stay as they are.
-     *
-     * @param commands a root that has the subcommand of a name
+     * Installs hint completion on the output and error streams of a parsed command. Machine-readable output such as JSON is left unchanged.
+     * @param commands returns a root command that has the named subcommand
      */
     static void completeIn(ParseResult call, Function<String, CommandLine> commands) {
         var whom = new LinkedHashMap<String, String>();
@@ -74,8 +74,9 @@ final class Hints extends StringWriter {
     }
 
     /**
-     * @param whom values by the names of their options
-     * @param options those that a command has, by its words
+     * Wraps a writer so that suggested commands get the given target options.
+     * @param whom the option values, by option name
+     * @param options returns the names of the options that a command accepts, given the command's words
      */
     static PrintWriter completing(
             PrintWriter to, Map<String, String> whom, Function<List<String>, Set<String>> options) {
@@ -113,7 +114,7 @@ final class Hints extends StringWriter {
                 added.append(' ').append(option.getKey()).append(' ').append(option.getValue());
             }
         }
-        // What follows "--" is another program's.
+        // Arguments after "--" belong to another program, so insert the options before them.
         int end = (command + " ").indexOf(" -- ");
         return new StringBuilder(command)
                 .insert(end < 0 ? command.length() : end, added)

@@ -20,12 +20,14 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge node install}: has a machine start its node, and be closed before. */
+/**
+ * Implements {@code selvedge node install}, which installs the systemd units that load the boot-time firewall and start the node agent.
+ */
 @Command(
         name = "install",
         description = {
-            "Write the units of systemd that start this machine's node, and close it at each boot",
-            "before any network or pod is there. Nothing is started: reboot, or see what it prints."
+            "Install the systemd units that start the node agent at boot. Also" + " installs a boot-time firewall that is loaded before the network or" + " any pod starts,",
+            "so pod traffic never leaves the host unencrypted. Nothing is started:" + " reboot, or run the printed commands."
         },
         footer = {
             "  selvedge node install",
@@ -40,11 +42,11 @@ final class InstallCommand implements Callable<Integer> {
 
     @Option(
             names = "--root",
-            paramLabel = "FOLDER",
+            paramLabel = "DIR",
             defaultValue = "/",
             description = {
-                "The root folder of a machine that does not run, as an image's, with all that the",
-                "settings name; its JVM and its jars lie where those of this command do."
+                "Install into the root directory of an offline host, such as a" + " mounted image. It must contain all files that the configuration" + " refers to,",
+                "and have the JVM and the Selvedge jars at the same paths as this host."
             })
     private Path root = HERE;
 
@@ -66,21 +68,20 @@ final class InstallCommand implements Callable<Integer> {
         var replaced = units.replaced();
         if (!replaced.isEmpty()) {
             out.printf(
-                    "%s no longer starts at boot: the node needs its ports, UDP 500 and 4500, for a"
-                            + " daemon of its own; any VPN that it ran ends then%n",
+                    "%s will no longer start at boot, because Selvedge's IKE daemon" + " needs UDP ports 500 and 4500; any VPN that depends on it will" + " stop working%n",
                     String.join(", ", replaced));
         }
-        var done = "installed below %s: the node starts at each boot".formatted(root);
+        var done = "installed under %s: the node agent will start at each boot".formatted(root);
         if (root.equals(HERE)) {
             CommandSummary.print(
                     out,
                     done,
                     "to start it now: systemctl daemon-reload && systemctl start selvedge-filter"
                             + " selvedge",
-                    "to see how it is: systemctl status selvedge");
+                    "to check its status: systemctl status selvedge");
         } else {
             CommandSummary.print(
-                    out, done, "the machine has to have %s too".formatted(program.dist()));
+                    out, done, "the directory %s must also exist on the target host".formatted(program.dist()));
         }
         return 0;
     }

@@ -6,12 +6,14 @@ import io.selvedge.node.settings.NodeSettings;
 import java.nio.file.Path;
 import picocli.CommandLine.Option;
 
-/** The node of this machine, for commands that look at its files. */
+/**
+ * A picocli mixin with the {@code --config} option, for commands that read the files of the node installed on this host.
+ */
 class InstalledNode {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "The node's settings (default: ${DEFAULT-VALUE}).")
+            description = "Configuration file of the node (default: ${DEFAULT-VALUE}).")
     private Path config = NodeSettings.INSTALLED;
 
     final Path config() {

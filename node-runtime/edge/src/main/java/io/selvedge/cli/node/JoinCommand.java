@@ -30,20 +30,22 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge join}: this machine becomes a node. */
+/**
+ * Implements {@code selvedge join}, which enrolls this host as a node using an invitation or a Kubernetes token.
+ */
 @Command(
         name = "join",
         description = {
-            "Make this machine the node that an invitation names. Its private keys are made here, and",
-            "never leave it; settings are written beside them, unless there are some. Whatever interrupts",
-            "this, the same again goes on."
+            "Join this host to a fabric using an invitation. The private keys are" + " generated locally and never leave the host.",
+            "A configuration file is written next to the key directory unless it" + " already exists.",
+            "If the command is interrupted, run it again to resume."
         },
         footer = {
-            "With what 'selvedge invite' printed on the cloud node:",
+            "With the invitation that 'selvedge invite' printed on the cloud node:",
             "  selvedge join selvedge-join-bm9kZT1lZGdlOQ",
-            "Hidden from this machine's other users, read from the standard input:",
+            "Read the invitation from standard input, to hide it from other users" + " of this host:",
             "  selvedge join -",
-            "In a pod of an edge, with what 'selvedge invite --tokens' printed:",
+            "In a pod on an edge node, with the output of 'selvedge invite --tokens':",
             "  selvedge join selvedge-join-YXNrPTE5Mg --token-file /var/run/secrets/selvedge/token"
         })
 public final class JoinCommand implements Callable<Integer> {
@@ -51,22 +53,22 @@ public final class JoinCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "INVITATION",
-            description = "What 'selvedge invite' printed; '-' reads it from the standard input.")
+            description = "Invitation printed by 'selvedge invite', or '-' to read it from" + " standard input.")
     private String token = "";
 
     @Option(
             names = "--folder",
-            paramLabel = "FOLDER",
+            paramLabel = "DIR",
             defaultValue = "/etc/selvedge/enrolment",
             description =
-                    "New; what the node starts from is put there (default: ${DEFAULT-VALUE}).")
+                    "Directory to create for the node's keys, certificates and" + " initial records (default: ${DEFAULT-VALUE}).")
     private Path folder = Path.of("");
 
     @Option(
             names = "--token-file",
             paramLabel = "FILE",
             description =
-                    "Join as the Node that this token of Kubernetes' is bound to, unless that is done.")
+                    "Join as the Node that the Kubernetes service account token in" + " FILE is bound to. Does nothing if the host has already joined" + " as that Node.")
     private @Nullable Path tokenFile;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -95,7 +97,7 @@ public final class JoinCommand implements Callable<Integer> {
         var roles = grant.roles().stream().map(Role::toString).collect(Collectors.joining(" "));
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                "this machine is %s of %s: %s, %s; its keys are in %s"
+                ("this host joined as node %s of fabric %s (roles: %s, fabric" + " address: %s); its keys are in %s")
                         .formatted(
                                 grant.name(),
                                 entrance.fabric(),
@@ -105,14 +107,17 @@ public final class JoinCommand implements Callable<Integer> {
                 next.toArray(String[]::new));
     }
 
-    /** What was granted to this machine, if it was interrupted before its settings were written. */
+    /**
+     * Returns the existing grant if an earlier run with the same invitation was interrupted before it wrote the configuration file.
+     * @throws CommandException if the host was enrolled in another way
+     */
     private NodeGrant granted(InvitationJoin joining) throws IOException {
         if (joining.isFulfilled()) {
             return Identity.load(folder).grant();
         }
         throw new CommandException(
                 ExitCode.FAILED,
-                "this machine is a node already, by %s: if its keys were revoked, remove that folder, and do the same again"
+                ("this host is already enrolled, because %s exists: if the node's" + " keys were revoked, remove that directory and run the command" + " again")
                         .formatted(folder));
     }
 
@@ -124,7 +129,7 @@ public final class JoinCommand implements Callable<Integer> {
         var next = new ArrayList<String>();
         if (cloud) {
             next.add(
-                    "a cloud node also needs the authority's key, which no invitation gives: bring authority.key from another one into %s, over a way that nobody else reads"
+                    ("a cloud node also needs the authority's key, which invitations" + " do not include: copy authority.key from another cloud node to" + " %s over a secure channel")
                             .formatted(folder));
         }
         var config = config();
@@ -134,13 +139,15 @@ public final class JoinCommand implements Callable<Integer> {
         if (!Files.exists(config)) {
             AtomicFile.write(config, settings + "\n");
         } else if (!isFor(node, config)) {
-            next.add("%s is there already, and needs: %s".formatted(config, settings));
+            next.add("%s already exists and was not changed; it must contain: %s".formatted(config, settings));
         }
-        next.add("to have it start at each boot: selvedge node install --config " + config);
+        next.add("to start the node at each boot: selvedge node install --config " + config);
         return next;
     }
 
-    /** Whether settings that are there start the node that this machine is now. */
+    /**
+     * Returns whether an existing configuration file has this node's name and enrollment directory.
+     */
     private boolean isFor(String node, Path config) {
         try {
             var settings = NodeSettings.load(config);

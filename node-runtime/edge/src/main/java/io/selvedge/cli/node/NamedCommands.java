@@ -6,11 +6,12 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Commands by name, each made only when it is wanted. One function makes all: a constructor for
- * each name would cost more at each start than most commands do.
+ * A set of subcommands that are instantiated by name, on demand. A single factory function creates all of them, because linking a constructor reference per command would take longer at startup than most commands take to run.
  */
 public record NamedCommands(List<String> names, Function<String, Object> make) {
-    /** Of those that have none but a host's own. */
+    /**
+     * The empty set, for a CLI that has only the commands of a node's host.
+     */
     public static final NamedCommands NONE =
             new NamedCommands(
                     List.of(),
@@ -22,8 +23,10 @@ public record NamedCommands(List<String> names, Function<String, Object> make) {
         names = List.copyOf(names);
     }
 
-    /** Of a name that is none of these. */
+    /**
+     * Returns the exception to throw for an unknown command name.
+     */
     public static IllegalArgumentException unknown(String name) {
-        return new IllegalArgumentException("there is no command " + name);
+        return new IllegalArgumentException("unknown command: " + name);
     }
 }

@@ -23,9 +23,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /**
- * The command {@code selvedge} as the host of a node has it. Whatever goes wrong is said in one
- * line, without a stack trace (unless {@code -Dselvedge.trace=true}), and ends with an {@link
- * io.selvedge.cli.support.ExitCode}.
+ * The entry point of the {@code selvedge} command on a node's host. Errors are printed on one line, without a stack trace unless {@code -Dselvedge.trace=true} is set, and the process exits with an {@link io.selvedge.cli.support.ExitCode}.
  */
 @Command(
         name = "selvedge",
@@ -54,14 +52,18 @@ public final class NodeMain extends CommandGroup {
         run(args, words -> commandLine(NamedCommands.NONE, words), NodeMain::answer);
     }
 
-    /** Null where the host of a node has no such command, or no such option. */
+    /**
+     * Returns the fast-path action for the arguments, or null if the command or an option is not available on a node's host.
+     */
     private static FastPathArgs.@Nullable Answer answer(FastPathArgs question) {
         return question.whom().containsKey("--lab")
                 ? null
                 : answer(question, new NodeSocket(question));
     }
 
-    /** To what any node can be asked; null for other questions. */
+    /**
+     * Returns the fast-path action for a command that every node can answer ({@code explain} and {@code why-not}), or null for other commands.
+     */
     public static FastPathArgs.@Nullable Answer answer(FastPathArgs question, FabricApi api) {
         return switch (question.command()) {
             case "explain" -> new ExplainCommand(api).answer(question);
@@ -71,8 +73,7 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * Runs a command and ends the process with its code; a node needs no command line for that, nor
-     * does a question that has an answer.
+     * Runs a command and exits the process with its exit code. To save startup time, picocli is bypassed when starting the node agent and for commands that have a fast path.
      */
     public static void run(
             String[] args,
@@ -108,8 +109,7 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * Exiting has the JVM look for a logger in every jar, which takes longer than most commands.
-     * Where no other thread is left there is nothing to wait for or to tidy.
+     * Exits the process. If no other non-daemon thread is running there is nothing to clean up, so the JVM is halted instead: {@code System.exit} searches every jar for a logger, which takes longer than most commands.
      */
     private static void end(int code) {
         System.out.flush();
@@ -124,8 +124,7 @@ public final class NodeMain extends CommandGroup {
     }
 
     /**
-     * The commands of a host and others, by name. The one that the arguments begin with is made
-     * alone: making all takes longer than most of them run.
+     * Builds the command line from the node commands and the given additional commands. If the first argument names a command, only that command is instantiated, because instantiating all of them takes longer than most commands take to run.
      */
     public static CommandLine commandLine(NamedCommands others, String... args) {
         var names = new LinkedHashSet<>(OWN);
@@ -165,16 +164,20 @@ public final class NodeMain extends CommandGroup {
         };
     }
 
-    /** The first socket takes long: so it begins while the question finds its node. */
+    /**
+     * Warms up the socket classes in the background while the command locates its node, because opening the first socket is slow.
+     */
     private static void prepareToAsk() {
         try {
             SocketChannel.open(StandardProtocolFamily.UNIX).close();
 
-        } catch (IOException unprepared) { // The command meets the same, and says it.
+        } catch (IOException unprepared) { // The command will hit the same error and report it.
         }
     }
 
-    /** So does the first JSON. */
+    /**
+     * Warms up the JSON parser in the background, because parsing the first document is slow.
+     */
     private static void prepareToRead() {
         try {
             JSON.std.mapFrom("{\"ready\":[1]}");

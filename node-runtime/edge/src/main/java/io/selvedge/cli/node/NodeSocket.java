@@ -19,7 +19,9 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Asks the node of this machine over its socket. */
+/**
+ * A client that queries the node agent on this host through its Unix domain socket. Also a picocli mixin with the options that locate the socket.
+ */
 public final class NodeSocket implements FabricApi {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final String SOCKET = "SELVEDGE_SOCKET";
@@ -28,15 +30,14 @@ public final class NodeSocket implements FabricApi {
             names = "--config",
             paramLabel = "FILE",
             description =
-                    "Settings of the node of this machine that is asked (default:"
-                            + " /etc/selvedge/node.conf).")
+                    "Configuration file of the local node to query (default:" + " /etc/selvedge/node.conf).")
     private @Nullable Path config;
 
     @Option(
             names = "--socket",
             paramLabel = "FILE",
             defaultValue = "${env:" + SOCKET + "}",
-            description = "The same by node.sock in its data-dir (or set SELVEDGE_SOCKET).")
+            description = "Socket of the local node to query: node.sock in its data-dir. Can also" + " be set with SELVEDGE_SOCKET.")
     private @Nullable Path socket;
 
     private final Path installed;
@@ -45,7 +46,9 @@ public final class NodeSocket implements FabricApi {
         this(NodeSettings.INSTALLED);
     }
 
-    /** The one that a question names. */
+    /**
+     * Creates a client for the node that the fast-path arguments select.
+     */
     public NodeSocket(FastPathArgs question) {
         this();
         config = path(question.whom().get("--config"));
@@ -57,7 +60,8 @@ public final class NodeSocket implements FabricApi {
     }
 
     /**
-     * @param installed the settings of whom to ask where nobody is named
+     * Creates a client with a different default node.
+     * @param installed the configuration file to use if no option selects a node
      */
     public NodeSocket(Path installed) {
         this.installed = installed;
@@ -70,12 +74,14 @@ public final class NodeSocket implements FabricApi {
                 path().orElseThrow(() ->
                         new CommandException(
                                 ExitCode.USAGE,
-                                "there is no %s: name the node's settings by --config"
+                                ("%s does not exist: specify the node's" + " configuration file with --config")
                                         .formatted(installed)));
         return ask(path, question, parameters);
     }
 
-    /** Where the node answers that is named, or else the installed one; empty without either. */
+    /**
+     * Returns the socket of the node that the options select, or else that of the installed node. Returns empty if there is neither.
+     */
     public Optional<Path> path() {
         if (config == null && socket != null) {
             return Optional.of(socket);
@@ -85,14 +91,19 @@ public final class NodeSocket implements FabricApi {
                 : Optional.of(NodeSettings.socketOf(config == null ? installed : config));
     }
 
-    /** Asks any node of this machine. */
+    /**
+     * Sends a query to the node that listens on the given socket and returns the response body.
+     */
     public static Map<?, ?> ask(
             Path socket, String question, SequencedMap<String, String> parameters)
             throws IOException {
         return line(socket, question + " " + String.join(" ", parameters.values()));
     }
 
-    /** Sends a line whose answer has HTTP's codes. */
+    /**
+     * Sends a raw request line and returns the response body.
+     * @throws CommandException if the node is unreachable or responds with a status other than HTTP 200
+     */
     public static Map<?, ?> line(Path socket, String line) throws IOException {
         try {
             var answer = JSON.std.mapFrom(new LineClient(socket, PATIENCE).ask(line));
@@ -105,7 +116,7 @@ public final class NodeSocket implements FabricApi {
         } catch (ConnectException unreachable) {
             throw new CommandException(
                     ExitCode.UNREACHABLE,
-                    "nobody answers on %s: is the node running, and are you root? (%s)"
+                    ("cannot connect to %s: check that the node agent is running and" + " that you are root (%s)")
                             .formatted(socket, unreachable.getMessage()),
                     unreachable);
         }

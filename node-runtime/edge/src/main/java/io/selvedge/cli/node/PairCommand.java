@@ -16,9 +16,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** A command that tells how packets of one node's pods fare on their way to another's. */
+/**
+ * The base class of the commands that diagnose connectivity between the pods of two nodes.
+ */
 abstract class PairCommand implements Callable<Integer> {
-    @SuppressWarnings("NullAway.Init") // making one would start picocli
+    @SuppressWarnings("NullAway.Init") // creating a default value would initialize picocli
     @Spec
     private CommandSpec spec;
 
@@ -27,10 +29,10 @@ abstract class PairCommand implements Callable<Integer> {
     @Parameters(
             index = "0",
             paramLabel = "A",
-            description = "A node by its name or fabric address, or a pod on it by its address.")
+            description = "Source node, given by name, by fabric address or by the address of one" + " of its pods.")
     private String from = "";
 
-    @Parameters(index = "1", paramLabel = "B", description = "The other one.")
+    @Parameters(index = "1", paramLabel = "B", description = "Destination node, given in the same way as A.")
     private String to = "";
 
     @Mixin private OutputOption output = new OutputOption();
@@ -40,10 +42,14 @@ abstract class PairCommand implements Callable<Integer> {
         this.api = api;
     }
 
-    /** What people are shown, in lines that end. */
+    /**
+     * Formats a response for humans. Every line ends with a newline.
+     */
     abstract String text(JsonView answer);
 
-    /** The same of what a later answer adds; empty for nothing. */
+    /**
+     * Formats what the final response adds to the preliminary response. Returns an empty string if nothing has changed.
+     */
     abstract String news(JsonView first, JsonView last);
 
     @Override
@@ -51,7 +57,9 @@ abstract class PairCommand implements Callable<Integer> {
         return print(spec.commandLine().getOut()).code();
     }
 
-    /** What it would do, had picocli read that question. */
+    /**
+     * Configures this command from fast-path arguments, as picocli would have, and returns the action that runs it.
+     */
     final FastPathArgs.Answer answer(FastPathArgs question) {
         from = question.nodes().getFirst();
         to = question.nodes().getLast();
@@ -74,12 +82,14 @@ abstract class PairCommand implements Callable<Integer> {
         }
         var last = new JsonView(api.ask("explain", ends));
         var news = news(named(first), named(last));
-        out.print(news.isEmpty() ? "that has changed nothing\n" : news);
+        out.print(news.isEmpty() ? "the result has not changed\n" : news);
         out.flush();
         return code(last);
     }
 
-    /** Where an end is silent nobody knows that all is well. */
+    /**
+     * Returns the exit code for a response. If a node did not respond, the result is unknown and the command does not report success.
+     */
     private static ExitCode code(JsonView answer) {
         if (answer.object("broken") != null) {
             return ExitCode.FAILED;
@@ -92,7 +102,9 @@ abstract class PairCommand implements Callable<Integer> {
                 && answer.objects("ways").stream().allMatch(way -> way.text("problem").isEmpty());
     }
 
-    /** The same with both nodes by their names, wherever records tell of subjects. */
+    /**
+     * Returns the response with the record subjects of both nodes replaced by the node names.
+     */
     private static JsonView named(JsonView answer) {
         var subjects = answer.texts("subjects");
         return answer.with(text ->

@@ -18,28 +18,30 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge ping}: from a pod of one node to one of another. */
+/**
+ * Implements {@code selvedge ping}, which sends echo requests from a pod on one node to a pod on another node.
+ */
 @Command(
         name = "ping",
         description = {
-            "Ask B from A, as a pod of A would: by its bridge, its firewall and the tunnel.",
-            "Ends with 1 when nothing is answered."
+            "Ping B from a pod on node A. The packets take the same path as pod" + " traffic: through the bridge, the firewall and the tunnel.",
+            "Exits with 1 if no reply is received."
         },
         footer = {"  selvedge ping edge1 edge2", "  selvedge ping edge1 10.244.2.7 -c 20 -o json"})
 public final class PingCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private final FabricApi api;
 
-    @Parameters(index = "0", paramLabel = "A", description = "The node whose pod asks.")
+    @Parameters(index = "0", paramLabel = "A", description = "Node from which to send the pings.")
     private String from = "";
 
-    @Parameters(index = "1", paramLabel = "B", description = "A node, or a pod by its address.")
+    @Parameters(index = "1", paramLabel = "B", description = "Destination node, or the address of a pod.")
     private String to = "";
 
     @Option(
             names = {"-c", "--count"},
             paramLabel = "N",
-            description = "So many times, five a second, at most 20 (default: ${DEFAULT-VALUE}).")
+            description = "Number of pings, at most 20, sent at five per second (default:" + " ${DEFAULT-VALUE}).")
     private int count = 5;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -64,7 +66,7 @@ public final class PingCommand implements Callable<Integer> {
 
     private String text(JsonView answer, List<Double> took, List<Double> answered) {
         var line =
-                "%s to %s (%s): %d of %d answered"
+                "%s to %s (%s): %d of %d pings answered"
                         .formatted(
                                 answer.text("from"),
                                 answer.text("to"),
@@ -72,12 +74,12 @@ public final class PingCommand implements Callable<Integer> {
                                 answered.size(),
                                 took.size());
         if (answered.isEmpty()) {
-            return "%s%n  - to see why: selvedge why-not %s %s%n".formatted(line, from, to);
+            return "%s%n  - to find the cause: selvedge why-not %s %s%n".formatted(line, from, to);
         }
         var times = answered.stream().mapToDouble(Double::doubleValue).summaryStatistics();
         return String.format(
                 Locale.ROOT,
-                "%s, in %.2f to %.2f ms, %.2f on average%n",
+                "%s, round trip %.2f to %.2f ms, average %.2f ms%n",
                 line,
                 times.getMin(),
                 times.getMax(),

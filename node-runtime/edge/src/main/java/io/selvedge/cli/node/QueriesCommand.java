@@ -20,11 +20,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge queries}: the query log, for as long as it is looked at. */
+/**
+ * Implements {@code selvedge dns-log}, which streams the queries that the local DNS server answers.
+ */
 @Command(
         name = "queries",
         description =
-                "What the name server of this machine is asked, as it answers. It keeps no log unless this runs.",
+                "Stream the queries that the local node's DNS server answers. The" + " server only logs queries while this command runs.",
         footer = {"  selvedge queries", "  selvedge queries --seconds 60 -o json"})
 public final class QueriesCommand implements Callable<Integer> {
     private static final Duration PACE = Duration.ofMillis(250);
@@ -33,7 +35,7 @@ public final class QueriesCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
     @Mixin private final NodeSocket node = new NodeSocket();
 
-    @Option(names = "--seconds", paramLabel = "N", description = "For how long (default: 10).")
+    @Option(names = "--seconds", paramLabel = "N", description = "Number of seconds to run (default: 10).")
     private int seconds = 10;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -42,13 +44,13 @@ public final class QueriesCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         if (seconds < 1) {
             throw new CommandException(
-                    ExitCode.USAGE, "--seconds is %d: write 1 or more".formatted(seconds));
+                    ExitCode.USAGE, "--seconds must be at least 1, but is %d".formatted(seconds));
         }
         var out = spec.commandLine().getOut();
         var seen = from(0);
         long next = seen.isEmpty() ? 0 : seen.getLast().number("number") + 1;
         if (!output.isJson()) {
-            out.printf(LINE, "TIME", "CLIENT", "BY", "RCODE", "ORIGIN", "TYPE", "NAME").flush();
+            out.printf(LINE, "TIME", "CLIENT", "VIA", "RCODE", "ORIGIN", "TYPE", "NAME").flush();
         }
         for (long looks = Duration.ofSeconds(seconds).dividedBy(PACE); looks > 0; looks--) {
             LockSupport.parkNanos(PACE.toNanos());
@@ -57,7 +59,7 @@ public final class QueriesCommand implements Callable<Integer> {
                     spec.commandLine()
                             .getErr()
                             .printf(
-                                    "(%d came too fast to be shown)%n",
+                                    "(%d queries were skipped because they arrived too fast)%n",
                                     query.number("number") - next)
                             .flush();
                 }

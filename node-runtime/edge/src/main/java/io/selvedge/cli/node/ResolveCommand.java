@@ -22,12 +22,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge resolve}: what a node's pods are told of a name. */
+/**
+ * Implements {@code selvedge resolve}, which shows and explains the DNS response that a node's pods get for a name.
+ */
 @Command(
         name = "resolve",
         description = {
-            "What a node's name server answers, by which rule, and which endpoints it leaves out and why.",
-            "Ends with 1 where there is no record."
+            "Resolve a name with a node's DNS server and explain the response." + " Shows the rule that was used, and which endpoints were left out and" + " why.",
+            "Exits with 1 if the response has no records."
         },
         footer = {
             "  selvedge resolve till",
@@ -40,20 +42,20 @@ public final class ResolveCommand implements Callable<Integer> {
 
     @Parameters(
             paramLabel = "NAME",
-            description = "As a pod of the namespace default would write it; or an address.")
+            description = "DNS name, resolved as for a pod in the namespace 'default', or an IP" + " address for a reverse lookup.")
     private String name = "";
 
     @Option(
             names = {"-t", "--type"},
             paramLabel = "TYPE",
-            description = "A (default), AAAA, SRV, TXT, ...")
+            description = "Record type: A (default), AAAA, SRV, TXT, ...")
     private String type = "A";
 
     @Option(
             names = "--from",
             paramLabel = "NODE|POD",
             description =
-                    "A node, or a pod by its address or, if it is of a service, its name (default: the node that is asked).")
+                    "Node on which to resolve the name (default: the queried node)." + " A pod selects its node; give its address or, if it backs a" + " service, its name.")
     private @Nullable String from;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -77,10 +79,10 @@ public final class ResolveCommand implements Callable<Integer> {
     private static String text(JsonView answer) {
         var origin =
                 switch (answer.text("origin")) {
-                    case "zone" -> "of its own";
-                    case "cache" -> "from its cache";
-                    case "stale" -> "from its cache, after its time";
-                    default -> "by its upstreams";
+                    case "zone" -> "answered from the local zone";
+                    case "cache" -> "answered from the cache";
+                    case "stale" -> "answered from an expired cache entry";
+                    default -> "answered by an upstream server";
                 };
         var text =
                 new StringBuilder(

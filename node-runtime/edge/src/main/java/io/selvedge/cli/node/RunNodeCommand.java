@@ -30,24 +30,26 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge node}: runs a node until it is told to end. */
+/**
+ * Implements {@code selvedge node}, which runs the node agent until the process is terminated.
+ */
 @Command(
         name = "node",
         subcommands = {InstallCommand.class, UninstallCommand.class, AdoptCommand.class},
-        description = "Run a node of the fabric. Ending it leaves its tunnels as they are.",
+        description = "Run the node agent. Established tunnels stay up when the agent stops.",
         footer = "  selvedge node --config /etc/selvedge/node.conf")
 public final class RunNodeCommand implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Settings (HOCON); every key is documented in reference.conf.")
+            description = "Configuration file in HOCON format. All keys are documented in reference.conf.")
     private @Nullable Path config;
 
     @Option(
             names = "--print",
             description = {
-                "Start nothing, and print what starts it, an argument a line: the JVM, its options and",
-                "its class path, as the launcher and 'selvedge node install' have them."
+                "Print the JVM command line that starts the agent, one argument per" + " line, and exit.",
+                "The launcher and 'selvedge node install' use the same command line."
             })
     private boolean print;
 
@@ -59,7 +61,7 @@ public final class RunNodeCommand implements Callable<Integer> {
         if (config == null) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "name the node's settings by --config, or one of install, uninstall, adopt");
+                    "specify the node's configuration file with --config, or one of" + " the subcommands install, uninstall, adopt");
         }
         if (!print) {
             return run(config);
@@ -70,9 +72,12 @@ public final class RunNodeCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    /** Needs none of the command line's classes, which a node would keep for as long as it runs. */
+    /**
+     * Runs the node agent until it stops, and returns the exit code. Does not use picocli, whose classes would stay in memory for the lifetime of the process.
+     */
     public static int run(Path config) {
-        // A jar that was read through a URL would stay open, with all its manifest says in memory.
+        // With caching, a jar that was read through a URL stays open and its manifest stays in
+        // memory.
         URLConnection.setDefaultUseCaches("jar", false);
         try {
             var prepared =
@@ -80,8 +85,8 @@ public final class RunNodeCommand implements Callable<Integer> {
                             RunNodeCommand::prepare,
                             task -> Thread.ofPlatform().daemon().name("prepare").start(task));
             var settings = NodeSettings.load(config);
-            prepared.join(); // Two threads that come to the log first would each complain of the
-            // other.
+            prepared.join(); // Two threads that initialize logging concurrently would cause SLF4J
+                             // warnings.
             var node = Node.start(settings);
             var ending = new Thread(() -> end(node), "end");
             Runtime.getRuntime().addShutdownHook(ending);
@@ -93,7 +98,7 @@ public final class RunNodeCommand implements Callable<Integer> {
                 heap.look();
             }
             if (ending.getState() == Thread.State.NEW) {
-                Watchdog.halt("the guardian of all parts has failed", null);
+                Watchdog.halt("the node agent's guardian actor failed", null);
             }
             return ExitCode.DONE.code();
         } catch (InterruptedException ended) {
@@ -104,7 +109,9 @@ public final class RunNodeCommand implements Callable<Integer> {
         }
     }
 
-    /** What takes long the first time, while another thread reads the settings. */
+    /**
+     * Initializes logging, cryptography and JSON parsing, which are slow on first use, while another thread reads the configuration.
+     */
     private static void prepare() {
         LoggerFactory.getILoggerFactory();
         try {
@@ -112,7 +119,7 @@ public final class RunNodeCommand implements Callable<Integer> {
             Mac.getInstance("HmacSHA256").init(new SecretKeySpec(new byte[1], "HmacSHA256"));
             JSON.std.mapFrom("{\"ready\":[1]}");
         } catch (GeneralSecurityException
-                | IOException unprepared) { // The node meets the same, and says it.
+                | IOException unprepared) { // The node agent will hit the same error and report it.
         }
     }
 
@@ -120,7 +127,7 @@ public final class RunNodeCommand implements Callable<Integer> {
         try {
             node.close();
         } catch (IOException unclean) {
-            LoggerFactory.getLogger(RunNodeCommand.class).warn("ended uncleanly", unclean);
+            LoggerFactory.getLogger(RunNodeCommand.class).warn("failed to shut down the node agent cleanly", unclean);
         }
     }
 }

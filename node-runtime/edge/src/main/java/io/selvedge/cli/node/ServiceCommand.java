@@ -20,12 +20,14 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge service}: where a node's connections to a service go. */
+/**
+ * Implements {@code selvedge service}, which shows the endpoints to which a node sends the connections to a service.
+ */
 @Command(
         name = "service",
         description = {
-            "Which endpoints of a service get a node's connections, by which rule of nearness, and why the",
-            "others do not. Ends with 1 where none can answer."
+            "Show which endpoints of a service receive a node's connections. Also" + " shows the topology rule that selected them and why the",
+            "other endpoints were not selected. Exits with 1 if a port has no" + " usable endpoint."
         },
         footer = {"  selvedge service till", "  selvedge service shop/till --from edge1 -o json"})
 public final class ServiceCommand implements Callable<Integer> {
@@ -39,7 +41,7 @@ public final class ServiceCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "NODE|POD",
             description =
-                    "A node, or a pod by its address or, if it is of a service, its name (default: the node that is asked).")
+                    "Node whose endpoint selection to show (default: the queried" + " node). A pod selects its node; give its address or, if it" + " backs a service, its name.")
     private @Nullable String from;
 
     @Mixin private OutputOption output = new OutputOption();
@@ -62,7 +64,9 @@ public final class ServiceCommand implements Callable<Integer> {
                 .code();
     }
 
-    /** By a Local policy, most nodes are meant to refuse what comes from outside. */
+    /**
+     * Returns whether a port has no usable endpoint. External traffic to a NodePort is ignored, because with a Local traffic policy most nodes are expected to reject it.
+     */
     private static boolean fails(JsonView port) {
         return Set.of("refused", "kube-proxy").contains(port.text("rule"))
                 && !port.text("at").endsWith("from outside");
@@ -72,16 +76,16 @@ public final class ServiceCommand implements Callable<Integer> {
         var source = answer.text("podSource");
         var text =
                 new StringBuilder(
-                        "%s, version %s, from %s, which %s\n"
+                        "%s, version %s, as seen from node %s, which %s\n"
                                 .formatted(
                                         answer.text("service"),
                                         answer.text("version"),
                                         answer.text("from"),
                                         source.isEmpty()
-                                                ? "cannot tell which pods it runs"
-                                                : "knows its pods by " + source));
+                                                ? "cannot determine which pods it runs"
+                                                : "gets its list of pods from " + source));
         for (var port : answer.objects("ports")) {
-            var table = new Table("POD", "NODE", "ADDRESS", "VERDICT", "SINCE", "WHY");
+            var table = new Table("POD", "NODE", "ADDRESS", "VERDICT", "SINCE", "REASON");
             port.objects("endpoints")
                     .forEach(each ->
                             table.row(
@@ -103,15 +107,14 @@ public final class ServiceCommand implements Callable<Integer> {
 
     private static String rule(String word) {
         return switch (word) {
-            case "refused" -> "is refused: no endpoint can answer";
+            case "refused" -> "rejects connections: no endpoint is usable";
             case "kube-proxy" ->
-                    "is left to a kube-proxy: Selvedge has no endpoint that can answer";
-            case "all" -> "goes to all that can answer";
-            case "local-policy" -> "stays on this node, by its traffic policy";
+                    "is left to kube-proxy: Selvedge has no usable endpoint";
+            case "all" -> "is balanced across all usable endpoints";
+            case "local-policy" -> "uses only endpoints on this node, because the traffic policy is Local";
             case "node-hints", "zone-hints" ->
-                    "goes to those that are hinted for this "
-                            + word.substring(0, word.indexOf('-'));
-            default -> "goes to the nearest: those of this " + word;
+                    "uses the endpoints with a topology hint for this " + word.substring(0, word.indexOf('-'));
+            default -> "uses the nearest endpoints, which are in the same " + word;
         };
     }
 }

@@ -13,8 +13,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Gives all commands of a tree, wherever they come from, what each has to have: {@code --help} with
- * examples (the footer of its annotation), {@code --version}, and mistakes told in one line.
+ * Adds the standard behavior to every command in a picocli command tree: {@code --help} with examples (taken from the footer of the command's annotation), {@code --version}, and one-line error messages.
  */
 final class StandardHelp {
     private static final int WIDTH = 100;
@@ -22,7 +21,8 @@ final class StandardHelp {
     private StandardHelp() {}
 
     /**
-     * @param commands a root like this one that has the subcommand of a name
+     * Configures a root command and all its subcommands, and returns the root command.
+     * @param commands returns an equivalent root command that has the named subcommand
      */
     static CommandLine of(CommandLine root, Function<String, CommandLine> commands) {
         explain(root.getCommandSpec());
@@ -35,7 +35,7 @@ final class StandardHelp {
                 .usageMessage()
                 .exitCodeListHeading("%nExit codes:%n")
                 .exitCodeList(codes);
-        // A lab may be called as one of the commands is.
+        // A lab may have the same name as a subcommand.
         root.setAllowSubcommandsAsOptionParameters(true);
         return root.setExecutionStrategy(
                         call -> {
@@ -50,16 +50,17 @@ final class StandardHelp {
     }
 
     private static void explain(CommandSpec command) {
-        // Not the standard mixin: picocli takes its options for the first arguments of a method.
+        // Picocli's standard help mixin is not used, because picocli would pass its options as the
+        // first arguments of a command method.
         command.addOption(
                         OptionSpec.builder("-h", "--help")
                                 .usageHelp(true)
-                                .description("Say what it does, with examples.")
+                                .description("Show help and examples.")
                                 .build())
                 .addOption(
                         OptionSpec.builder("-V", "--version")
                                 .versionHelp(true)
-                                .description("Say which Selvedge this is.")
+                                .description("Show the Selvedge version.")
                                 .build())
                 .versionProvider(() -> new String[] {VersionCommand.line().strip()});
         command.usageMessage()
@@ -73,7 +74,9 @@ final class StandardHelp {
         command.subcommands().values().forEach(each -> explain(each.getCommandSpec()));
     }
 
-    /** The first sentence stands for a command in lists. */
+    /**
+     * Splits off the first sentence of a description, which picocli shows as the summary in command lists.
+     */
     private static String[] firstApart(String description) {
         return description.split("(?<=\\.) ", 2);
     }
@@ -86,7 +89,7 @@ final class StandardHelp {
                 wrong.getCommandLine().getCommandSpec().positionalParameters().stream()
                         .anyMatch(each -> each.paramLabel().startsWith("-- "));
         if (others) {
-            return "; put -- before the command that is to run";
+            return "; put -- before the command that you want to run";
         }
         return unmatched.getSuggestions().isEmpty()
                 ? ""

@@ -13,7 +13,9 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Option;
 
-/** The node of this machine, for commands beside which it must not run. */
+/**
+ * A picocli mixin for commands that must not run while the node agent on this host is running.
+ */
 final class StoppedNode extends InstalledNode {
     private static final Duration LOOK = Duration.ofMillis(200);
 
@@ -21,10 +23,13 @@ final class StoppedNode extends InstalledNode {
             names = "--wait",
             paramLabel = "TIME",
             converter = DurationArgument.Patience.class,
-            description = "So long for a node that is ending.")
+            description = "Time to wait for a stopping node agent to exit, such as 30s (default:" + " do not wait).")
     private Duration patience = Duration.ZERO;
 
-    /** Keeps it from starting. */
+    /**
+     * Locks the node's data directory, which prevents the node agent from starting.
+     * @throws CommandException if the agent is still running after the {@code --wait} timeout
+     */
     FolderLock take() throws IOException {
         var folder = SecretFile.reclaim(Files.createDirectories(settings().dataDir()));
         long deadline = System.nanoTime() + patience.toNanos();
@@ -36,7 +41,7 @@ final class StoppedNode extends InstalledNode {
             if (System.nanoTime() - deadline >= 0) {
                 throw new CommandException(
                         ExitCode.REFUSED,
-                        "the node runs, and nothing was changed: 'systemctl stop selvedge', then the same again");
+                        "the node agent is running, so nothing was changed: run" + " 'systemctl stop selvedge' and try again");
             }
             LockSupport.parkNanos(LOOK.toNanos());
         }

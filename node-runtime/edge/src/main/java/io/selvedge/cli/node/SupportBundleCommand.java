@@ -35,14 +35,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code selvedge support-bundle}: what somebody needs to help with a node (O2). It reads no key,
- * and what looks like a secret in the rest is struck out.
+ * Implements {@code selvedge support-bundle}, which collects a node's diagnostic data in a zip file. The command reads no key files, and redacts anything that looks like a secret.
  */
 @Command(
         name = "support-bundle",
         description = {
-            "Gather what this machine and its node say into a zip: status, settings, logs, routes, filter,",
-            "tunnels. It has addresses and names, and no key, password, token or invitation."
+            "Collect diagnostic data from this host in a zip file. Includes the" + " node's status, configuration, logs, routes, firewall rules and" + " tunnels.",
+            "The file contains IP addresses and node names, but no keys, passwords," + " tokens or invitations."
         },
         footer = "  selvedge support-bundle --to edge1.zip")
 final class SupportBundleCommand implements Callable<Integer> {
@@ -67,7 +66,7 @@ final class SupportBundleCommand implements Callable<Integer> {
             names = "--to",
             required = true,
             paramLabel = "FILE",
-            description = "The zip; '-' for the standard output.")
+            description = "Zip file to write, or '-' for standard output.")
     private String to = "";
 
     @Override
@@ -80,7 +79,7 @@ final class SupportBundleCommand implements Callable<Integer> {
                 try {
                     text = source.getValue().read();
                 } catch (IOException failed) {
-                    text = "not to be had: " + failed.getMessage() + "\n";
+                    text = "could not be collected: " + failed.getMessage() + "\n";
                     lacking.add(source.getKey());
                 }
                 zip.putNextEntry(new ZipEntry(source.getKey()));
@@ -94,13 +93,13 @@ final class SupportBundleCommand implements Callable<Integer> {
         }
         CommandSummary.print(
                 spec.commandLine().getErr(),
-                "the bundle has %d kB%s"
+                "wrote a support bundle of %d kB%s"
                         .formatted(
                                 bytes.size() / 1000,
                                 lacking.isEmpty()
                                         ? ""
-                                        : "; not to be had: " + String.join(", ", lacking)),
-                "it has this fabric's addresses and names: look into it before you hand it on");
+                                        : "; could not collect: " + String.join(", ", lacking)),
+                "the bundle contains the IP addresses and node names of this" + " fabric: review it before you share it");
         return ExitCode.DONE.code();
     }
 

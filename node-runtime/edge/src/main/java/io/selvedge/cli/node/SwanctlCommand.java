@@ -17,12 +17,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code selvedge swanctl}: strongSwan's own view of a node's tunnels (O2). */
+/**
+ * Implements {@code selvedge swanctl}, which runs strongSwan's {@code swanctl} against one of the node's IKE daemons.
+ */
 @Command(
         name = "swanctl",
         description = {
-            "Run strongSwan's swanctl on an IKE daemon of this machine's node. It ends as swanctl does;",
-            "what it changes, the node puts back."
+            "Run strongSwan's swanctl against an IKE daemon of the local node." + " Exits with swanctl's exit code.",
+            "The node agent reverts any changes that you make."
         },
         footer = {
             "  selvedge swanctl -- --list-sas",
@@ -33,16 +35,16 @@ final class SwanctlCommand implements Callable<Integer> {
 
     @Option(
             names = "--direct",
-            description = "The daemon of an edge's tunnels to its peers; else that to connectors.")
+            description = "Use the daemon for an edge node's direct tunnels (default: the daemon" + " for tunnels to connectors).")
     private boolean direct;
 
     @Option(
             names = "--worker",
             paramLabel = "N",
-            description = "One of a connector's eight workers; else its main daemon.")
+            description = "Use worker daemon N (1 to 8) of a connector (default: the main daemon).")
     private int worker;
 
-    @Parameters(arity = "1..*", paramLabel = "-- ARGUMENT", description = "As swanctl takes them.")
+    @Parameters(arity = "1..*", paramLabel = "-- ARGUMENT", description = "Arguments to pass to swanctl.")
     private List<String> arguments = List.of();
 
     @Override
@@ -51,7 +53,7 @@ final class SwanctlCommand implements Callable<Integer> {
         if (Files.notExists(daemon.socket())) {
             throw new CommandException(
                     ExitCode.UNREACHABLE,
-                    "there is no %s: a connector has no daemon of --direct tunnels, workers only by the Fabric's connectorWorkers, and a node that never ran has none at all"
+                    ("the IKE daemon's socket %s does not exist: check that the node" + " has been started; a connector has no --direct daemon, and has" + " workers only if the Fabric sets connectorWorkers")
                             .formatted(daemon.socket()));
         }
         return new ProcessBuilder(command(daemon, arguments)).inheritIO().start().waitFor();

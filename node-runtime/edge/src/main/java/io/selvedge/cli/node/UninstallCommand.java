@@ -20,13 +20,15 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge node uninstall}: leaves a machine as it was before its node (O5). */
+/**
+ * Implements {@code selvedge node uninstall}, which restores the host to its state before Selvedge was installed.
+ */
 @Command(
         name = "uninstall",
         description = {
-            "End this machine's tunnels and take all that Selvedge made from it: units, devices,",
-            "routes, filter, conflist, settings of the kernel. Its pods lose their network. Keys and",
-            "records stay, unless --purge; the node has to be stopped."
+            "Remove Selvedge from this host. Deletes its tunnels, systemd units," + " network interfaces,",
+            "routes, firewall rules and CNI conflist, and restores the sysctls." + " Running pods lose their network.",
+            "Keys and records are kept unless you pass --purge. Stop the node agent first."
         },
         footer = {
             "  systemctl stop selvedge",
@@ -39,12 +41,12 @@ final class UninstallCommand implements Callable<Integer> {
 
     @Option(
             names = "--purge",
-            description = "Also its keys, records and settings; never an authority's folder.")
+            description = "Also delete the node's keys, records and configuration. The" + " authority's directory is never deleted.")
     private boolean purge;
 
     @Option(
             names = "--to-fabedge",
-            description = "Undo 'selvedge node adopt': the bridge and its pods stay.")
+            description = "Undo 'selvedge node adopt' and return the host to FabEdge. The bridge" + " and its pods are kept.")
     private boolean toFabEdge;
 
     @Override
@@ -56,36 +58,38 @@ final class UninstallCommand implements Callable<Integer> {
             if (toFabEdge && !former.isAdopted() && !former.isAttaching()) {
                 throw new CommandException(
                         ExitCode.REFUSED,
-                        "this host was not adopted from FabEdge, and nothing was changed");
+                        "this host was not migrated from FabEdge with 'selvedge" + " node adopt'; nothing was changed");
             }
             Installation.remove(settings, toFabEdge);
             new Units(Path.of("/")).remove();
             next.add(
                     toFabEdge
-                            ? "its pods run on, and FabEdge's agent can start"
-                            : "restart its pods, once another network plugin is there");
+                            ? "the pods keep running, and you can now start the FabEdge agent"
+                            : "install another network plugin, then restart the pods" + " on this host");
             if (purge) {
                 next.add(purge(settings));
             } else {
                 next.add(
-                        "%s and %s stay, for another 'selvedge node install'; --purge takes them"
+                        ("%s and %s were kept for a later 'selvedge node install';" + " use --purge to delete them")
                                 .formatted(settings.enrolment(), settings.dataDir()));
             }
         }
         CommandSummary.print(
                 spec.commandLine().getOut(),
-                "tunnels, devices, routes, filter, conflist and units of Selvedge are gone",
+                "removed Selvedge's tunnels, network interfaces, routes, firewall" + " rules, CNI conflist and systemd units",
                 next.toArray(String[]::new));
         return ExitCode.DONE.code();
     }
 
-    /** The settings go last: they say where the rest is. */
+    /**
+     * Deletes the node's files and returns a hint for the user. The configuration file is deleted last, because it contains the paths of the other files.
+     */
     private String purge(NodeSettings settings) throws IOException {
 
         if (settings.all().hasPath("intent")) {
             throw new CommandException(
                     ExitCode.REFUSED,
-                    "the node is uninstalled, and its files stay: it has the fabric's authority, in %s. If the fabric is to end, remove that, %s, %s and %s"
+                    ("the node was uninstalled, but its files were not purged" + " because it stores the fabric's authority in %s. To delete the" + " whole fabric, remove that directory, %s, %s and %s")
                             .formatted(
                                     settings.all().getString("intent.state"),
                                     settings.enrolment(),
@@ -98,10 +102,10 @@ final class UninstallCommand implements Callable<Integer> {
         for (var own : List.of(settings.dataDir().toAbsolutePath(), node.config())) {
             var folder = own.resolveSibling("");
             if (folder.endsWith("selvedge")) {
-                var _ = folder.toFile().delete(); // unless others have something there
+                var _ = folder.toFile().delete(); // fails harmlessly if the directory is not empty
             }
         }
-        return "its keys are gone too: 'selvedge revoke %s' tells the fabric"
+        return ("the node's keys were deleted too: run 'selvedge revoke %s' to revoke them" + " in the fabric")
                 .formatted(settings.name());
     }
 }

@@ -13,10 +13,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code selvedge version}: which Selvedge this is, and on which Java it runs. */
+/**
+ * Implements {@code selvedge version}, which prints the Selvedge and Java versions.
+ */
 @Command(
         name = "version",
-        description = "Tell which Selvedge this is, and on which Java it runs.",
+        description = "Show the Selvedge and Java versions.",
         footer = "  selvedge version -o json")
 public final class VersionCommand implements Callable<Integer> {
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -33,7 +35,9 @@ public final class VersionCommand implements Callable<Integer> {
         return ExitCode.DONE.code();
     }
 
-    /** What {@code --version} says of every command. */
+    /**
+     * Returns the version line, which every command's {@code --version} option also prints.
+     */
     static String line() throws IOException {
         return "selvedge %s (Java %s)%n".formatted(version(), Runtime.version());
     }
@@ -42,7 +46,7 @@ public final class VersionCommand implements Callable<Integer> {
         var properties = new Properties();
         try (var in = VersionCommand.class.getResourceAsStream("version.properties")) {
             if (in == null) {
-                throw new IOException("version.properties is not in the jar; build again");
+                throw new IOException("version.properties is missing from the jar; rebuild Selvedge");
             }
             properties.load(in);
         }

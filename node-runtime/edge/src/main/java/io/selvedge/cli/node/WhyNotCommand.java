@@ -7,16 +7,20 @@ import io.selvedge.cli.support.JsonView;
 import java.util.Set;
 import picocli.CommandLine.Command;
 
-/** {@code selvedge why-not}: the first broken link between two nodes' pods, and the fix. */
+/**
+ * Implements {@code selvedge why-not}, which shows the first broken link on the path between the pods of two nodes, and how to fix it.
+ */
 @Command(
         name = "why-not",
         description = {
-            "Why pods of A and B do not reach each other: the first link that is broken, and the fix.",
-            "Ends with 1 where one is, and with 3 where a node does not tell."
+            "Find out why pods on nodes A and B cannot reach each other. Shows the" + " first broken link of the path and how to fix it.",
+            "Exits with 1 if a link is broken, and with 3 if a node does not respond."
         },
         footer = {"  selvedge why-not edge1 edge2", "  selvedge why-not 10.244.1.9 10.244.2.7"})
 public final class WhyNotCommand extends PairCommand {
-    /** Links that are mended on the machine that tells of them, which calls itself "here". */
+    /**
+     * The links that have to be fixed on the reporting host. The output names that host, because the link's message is written from its point of view.
+     */
     private static final Set<String> ON_A_MACHINE = Set.of("filter", "route");
 
     public WhyNotCommand(FabricApi api) {
@@ -25,7 +29,7 @@ public final class WhyNotCommand extends PairCommand {
 
     @Override
     String news(JsonView first, JsonView last) {
-        // What only lacks that somebody has yet to answer is none.
+        // Print nothing if the only change is that a note about a pending response has disappeared.
         return text(first).startsWith(text(last)) ? "" : text(last);
     }
 
@@ -38,16 +42,16 @@ public final class WhyNotCommand extends PairCommand {
             var both = title(answer).replace(" to ", " and ");
             text.append(
                     isWhole(answer)
-                            ? "no link between %s is seen broken; probes do not meet rules for single pods or ports\n"
+                            ? ("no broken link was found between %s; the probes do not" + " test rules for individual pods or ports\n")
                                     .formatted(both)
                             : (answer.texts("awaited").isEmpty()
-                                            ? "nobody can say yet what is wrong between %s\n"
-                                            : "nothing that is known so far parts %s\n")
+                                            ? "cannot determine yet what is wrong between %s\n"
+                                            : "no broken link has been found so far between %s\n")
                                     .formatted(both));
         } else {
             var link = broken.text("link");
             text.append(
-                    "%s breaks at its %s%s: %s\n"
+                    "the path from %s is broken at the %s link%s: %s\n"
                             .formatted(
                                     title(broken),
                                     link,
@@ -62,7 +66,7 @@ public final class WhyNotCommand extends PairCommand {
             for (var link : way.objects("links")) {
                 text.append(
                         link.text("state").equals("weak")
-                                ? "  - %s is weak at its %s: %s\n"
+                                ? "  - the path from %s is degraded at the %s link: %s\n"
                                         .formatted(title(way), link.text("link"), link.text("says"))
                                 : "");
             }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The commands that the host of a node needs, and no others: {@link io.selvedge.cli.node.NodeMain}
- * is their root. The command line of a checkout adds the rest.
+ * The CLI commands that are available on a node's host. {@link io.selvedge.cli.node.NodeMain} is the root command. The CLI of a source checkout adds the remaining commands.
  */
 @NullMarked
 package io.selvedge.cli.node;

@@ -4,7 +4,9 @@ package io.selvedge.cli.support;
 
 import org.jspecify.annotations.Nullable;
 
-/** A command cannot do what was asked; the message says why and what to do next. */
+/**
+ * Thrown when a CLI command fails. The message gives the cause and the next step, and {@link #code} is the process exit code.
+ */
 public class CommandException extends RuntimeException {
     private final ExitCode code;
 

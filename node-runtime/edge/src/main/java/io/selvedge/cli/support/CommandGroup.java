@@ -7,7 +7,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** A command that does nothing by itself: one of its subcommands has to be named. */
+/**
+ * The base class of CLI commands that only group subcommands. Running such a command without a subcommand is a usage error.
+ */
 public abstract class CommandGroup implements Runnable {
     @Spec private CommandSpec spec = CommandSpec.create();
 
@@ -18,6 +20,6 @@ public abstract class CommandGroup implements Runnable {
                         .filter(each -> !each.getValue().getCommandSpec().usageMessage().hidden())
                         .map(each -> each.getKey())
                         .collect(Collectors.joining(", "));
-        throw new ParameterException(spec.commandLine(), "name one of " + names);
+        throw new ParameterException(spec.commandLine(), "missing subcommand: specify one of " + names);
     }
 }

@@ -4,7 +4,9 @@ package io.selvedge.cli.support;
 
 import java.io.PrintWriter;
 
-/** What a command that changed something tells: what it did, and what comes next. */
+/**
+ * Prints the result of a command that changed something: one line for what was done, followed by a list of next steps.
+ */
 public final class CommandSummary {
     private CommandSummary() {}
 
@@ -13,7 +15,9 @@ public final class CommandSummary {
         next(out, next);
     }
 
-    /** More of what comes next. */
+    /**
+     * Prints additional next steps as list items.
+     */
     public static void next(PrintWriter out, String... next) {
         for (var line : next) {
             out.println("  - " + line);

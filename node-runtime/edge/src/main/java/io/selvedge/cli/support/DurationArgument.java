@@ -8,14 +8,19 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** How long something lasts, as people write it: {@code 30m}, {@code 1d12h}. */
+/**
+ * Parses durations given on the command line, such as {@code 30m} or {@code 1d12h}. The units are s, m, h, d and w.
+ */
 public final class DurationArgument {
     private static final Pattern WHOLE = Pattern.compile("((\\d+)([smhdw]))+");
     private static final Pattern PART = Pattern.compile("(\\d+)([smhdw])");
 
     private DurationArgument() {}
 
-    /** Reads one; an {@link IllegalArgumentException} says which forms there are. */
+    /**
+     * Parses a positive duration.
+     * @throws IllegalArgumentException if the text is invalid; the message shows valid examples
+     */
     public static Duration parse(String text) {
         try {
             var said = text.strip().toLowerCase(Locale.ROOT);
@@ -24,13 +29,16 @@ public final class DurationArgument {
                 return span;
             }
         } catch (ArithmeticException | NumberFormatException tooLong) {
-            // Said below, as of all others.
+            // Reported below, like any other invalid input.
         }
         throw new IllegalArgumentException(
-                "'%s' is no length of time: write 30m, 12h or 2d".formatted(text));
+                "'%s' is not a valid duration: use a value such as 30m, 12h or 2d".formatted(text));
     }
 
-    /** The sum of all spans in a text; an {@link ArithmeticException} when it is too long. */
+    /**
+     * Returns the sum of all durations that occur in a text.
+     * @throws ArithmeticException if the sum overflows
+     */
     public static Duration sum(String text) {
         return PART.matcher(text)
                 .results()
@@ -48,7 +56,9 @@ public final class DurationArgument {
         };
     }
 
-    /** Reads how long to wait: a number alone is of seconds, and zero waits for nobody. */
+    /**
+     * A picocli converter for timeout options. A number without a unit means seconds, and zero means not to wait.
+     */
     public static final class Patience implements ITypeConverter<Duration> {
         private static final Pattern SECONDS = Pattern.compile("\\d{1,9}");
 

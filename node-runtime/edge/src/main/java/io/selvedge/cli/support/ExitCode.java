@@ -2,15 +2,17 @@
 // Copyright the Selvedge authors
 package io.selvedge.cli.support;
 
-/** How a command ended, for scripts; {@code docs/commands.md} tells people the same. */
+/**
+ * The exit codes of the CLI, which are also documented in {@code docs/commands.md}.
+ */
 public enum ExitCode {
-    DONE(0, "It did what was asked."),
-    FAILED(1, "It could not, or what it looked at does not hold."),
-    USAGE(2, "The call is wrong, or a setting that it names."),
-    UNREACHABLE(3, "Nobody answers: a node, the authority, its database."),
-    REFUSED(4, "Somebody answered, and will not; or a permission lacks."),
-    NOT_FOUND(5, "Nothing has that name, or was at that time."),
-    HUNG(70, "A node's threads hung; it ended itself, to be started again.");
+    DONE(0, "The command succeeded."),
+    FAILED(1, "The command failed, or a check found a problem."),
+    USAGE(2, "An argument or a configuration setting is invalid."),
+    UNREACHABLE(3, "A node, the authority or its database is unreachable."),
+    REFUSED(4, "The request was rejected, or permission was denied."),
+    NOT_FOUND(5, "The object does not exist, or did not exist at the given time."),
+    HUNG(70, "The node agent hung and exited so that it can be restarted.");
 
     private final int code;
     private final String meaning;
@@ -24,7 +26,9 @@ public enum ExitCode {
         return code;
     }
 
-    /** In a sentence. */
+    /**
+     * Returns a one-sentence description of the exit code for the help text.
+     */
     public String meaning() {
         return meaning;
     }

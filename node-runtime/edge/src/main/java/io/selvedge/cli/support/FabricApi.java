@@ -6,18 +6,23 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.SequencedMap;
 
-/** Whom a command asks about the fabric: some node, on this machine or over the network. */
+/**
+ * The interface through which CLI commands query a node, either on this host or over the network.
+ */
 public interface FabricApi {
     /**
-     * Has a question answered that every node answers.
-     *
-     * @param question the last word of its path in the API
-     * @param parameters in the order in which a line on a node's socket has them
-     * @return the fields of the answer; a {@link CommandException} says why there is none
+     * Sends a query that every node supports.
+     * @param question the name of the query, which is the last segment of its API path
+     * @param parameters the query parameters, in the order that the node's socket protocol expects
+     * @return the fields of the response body
+     * @throws CommandException if the query fails
      */
     Map<?, ?> ask(String question, SequencedMap<String, String> parameters) throws IOException;
 
-    /** The body of an answer, which has HTTP's codes. */
+    /**
+     * Returns the body of a response with HTTP status 200.
+     * @throws CommandException for any other status, with the matching exit code
+     */
     static Map<?, ?> body(int status, Map<?, ?> body) {
         if (status != 200) {
             throw new CommandException(code(status), String.valueOf(body.get("problem")));

@@ -18,11 +18,12 @@ import java.nio.file.NotDirectoryException;
 import java.util.Objects;
 
 /**
- * What a command that threw says, and how it ends. A person's mistake is told in words; what only a
- * fault of ours can be names its place.
+ * The error message and exit code for an exception that a CLI command threw. Expected errors get a plain message. Unexpected exceptions are reported as bugs, with their source location.
  */
 public record Failure(ExitCode code, String says) {
-    /** With this property a command that fails also prints where. */
+    /**
+     * The system property that makes a failed command print its stack trace.
+     */
     private static final String TRACE = "selvedge.trace";
 
     public static Failure of(Throwable thrown) {
@@ -30,17 +31,17 @@ public record Failure(ExitCode code, String says) {
             case CommandException told -> new Failure(told.code(), text(told));
             case UncheckedIOException wrapped -> of(Objects.requireNonNull(wrapped.getCause()));
             case NoSuchFileException missing ->
-                    new Failure(ExitCode.NOT_FOUND, "there is no " + missing.getFile());
+                    new Failure(ExitCode.NOT_FOUND, missing.getFile() + " does not exist");
             case AccessDeniedException denied ->
                     new Failure(
                             ExitCode.REFUSED,
-                            "no permission for %s: are you root?".formatted(denied.getFile()));
+                            "permission denied for %s: are you root?".formatted(denied.getFile()));
             case FileAlreadyExistsException there ->
                     new Failure(
                             ExitCode.FAILED,
-                            there.getFile() + " is there already: name another, or remove it");
+                            there.getFile() + " already exists: remove it or choose another path");
             case NotDirectoryException file ->
-                    new Failure(ExitCode.FAILED, file.getFile() + " is no folder");
+                    new Failure(ExitCode.FAILED, file.getFile() + " is not a directory");
             case FileSystemException other -> new Failure(ExitCode.FAILED, text(other));
             case FileNotFoundException missing -> new Failure(ExitCode.NOT_FOUND, line(missing));
             case ConnectException silent -> new Failure(ExitCode.UNREACHABLE, line(silent));
@@ -54,7 +55,9 @@ public record Failure(ExitCode code, String says) {
         };
     }
 
-    /** Prints it as one who asked reads it, and gives the code. */
+    /**
+     * Prints the error message for an exception and returns the exit code.
+     */
     public static int print(Throwable thrown, PrintWriter err) {
         var failure = of(thrown);
         if (Boolean.getBoolean(TRACE)) {
@@ -69,14 +72,16 @@ public record Failure(ExitCode code, String says) {
         return Objects.requireNonNullElse(thrown.getMessage(), thrown.toString());
     }
 
-    /** Of what others wrote, the first line is for people. */
+    /**
+     * Returns the first line of an exception's message. Messages from libraries often continue with details that do not help users.
+     */
     public static String line(Throwable thrown) {
         return text(thrown).lines().findFirst().orElse(thrown.toString());
     }
 
     private static String bug(Throwable thrown) {
         var frames = thrown.getStackTrace();
-        return "a fault of Selvedge, please report it: %s%s; JDK_JAVA_OPTIONS=-D%s=true tells more"
+        return ("internal error, please report it as a bug: %s%s; set" + " JDK_JAVA_OPTIONS=-D%s=true for a stack trace")
                 .formatted(thrown, frames.length == 0 ? "" : " at " + frames[0], TRACE);
     }
 }

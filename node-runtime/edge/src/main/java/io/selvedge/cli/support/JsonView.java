@@ -16,12 +16,16 @@ import java.util.TimeZone;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** An object of an answer of the API, and how its fields show in tables. */
+/**
+ * A read-only view of a JSON object from an API response, with accessors that format its fields for tables. Missing fields give empty values.
+ */
 public record JsonView(Map<?, ?> fields) {
     private static final DateTimeFormatter LOCAL =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss");
 
-    /** The same with other texts, however deep they stand. */
+    /**
+     * Returns a copy in which a function has been applied to every string value, at any depth.
+     */
     public JsonView with(UnaryOperator<String> news) {
         return new JsonView((Map<?, ?>) Objects.requireNonNull(other(fields, news)));
     }
@@ -43,20 +47,24 @@ public record JsonView(Map<?, ?> fields) {
         };
     }
 
-    /** Empty when it is not there, or null. */
+    /**
+     * Returns a field as a string, or an empty string if the field is missing or null.
+     */
     public String text(String field) {
         return Objects.toString(fields.get(field), "");
     }
 
-    /** In the own time zone. */
+    /**
+     * Returns a timestamp field formatted in the local time zone, or an empty string if the field is missing.
+     */
     public String time(String field) {
         var text = text(field);
         return text.isEmpty() ? "" : time(Instant.parse(text));
     }
 
     public static String time(Instant instant) {
-        // The rules of a ZoneId are looked for in every jar, which takes a fifth of a command's
-        // time.
+        // Avoid ZoneId: looking up its rules searches every jar, which takes a fifth of a command's
+        // run time.
         int offset = TimeZone.getDefault().getOffset(instant.toEpochMilli()) / 1_000;
         return LOCAL.format(instant.atOffset(ZoneOffset.ofTotalSeconds(offset)));
     }
@@ -101,6 +109,9 @@ public record JsonView(Map<?, ?> fields) {
                 : List.of();
     }
 
+/**
+     * Returns this object as JSON on a single line.
+     */
     public String line() throws IOException {
         return JSON.std.with(JSON.Feature.WRITE_NULL_PROPERTIES).asString(fields);
     }

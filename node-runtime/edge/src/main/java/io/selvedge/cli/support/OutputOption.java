@@ -9,7 +9,9 @@ import java.io.UncheckedIOException;
 import java.util.function.Supplier;
 import picocli.CommandLine.Option;
 
-/** Whether a person or a program reads what a command prints; every table has both. */
+/**
+ * A picocli mixin with the {@code --output} option, which selects text or JSON output. Every command that prints a table supports both formats.
+ */
 public final class OutputOption {
     private enum Format {
         text,
@@ -19,10 +21,12 @@ public final class OutputOption {
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
-            description = "text or json (default: ${DEFAULT-VALUE}); see docs/commands.md.")
+            description = "Output format: text or json (default: ${DEFAULT-VALUE}). See docs/commands.md.")
     private Format format = Format.text;
 
-    /** As if it had been typed. */
+    /**
+     * Creates the option with the given format, without running picocli.
+     */
     public static OutputOption of(boolean json) {
         var option = new OutputOption();
         option.format = json ? Format.json : Format.text;
@@ -33,13 +37,17 @@ public final class OutputOption {
         return format == Format.json;
     }
 
-    /** Prints the one that was asked for: text in lines that end, or a document's fields. */
+    /**
+     * Prints either the text or the JSON document, depending on the selected format. The text must end with a newline.
+     */
     public void print(PrintWriter out, Supplier<String> text, Supplier<?> document) {
         out.print(isJson() ? json(document.get()) : text.get());
         out.flush();
     }
 
-    /** A document over several lines, the last of which ends. */
+    /**
+     * Formats a document as pretty-printed JSON with a trailing newline.
+     */
     public static String json(Object document) {
         try {
             return JSON.std

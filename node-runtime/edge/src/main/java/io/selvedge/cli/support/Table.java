@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** Rows of text in columns as wide as their widest cell; the first row is the head. */
+/**
+ * Formats rows of text as a table in which each column is as wide as its widest cell. The first row is the header.
+ */
 public final class Table {
     private static final int GAP = 2;
     private static final Pattern BREAK = Pattern.compile("(?<=[ ,])");
@@ -28,7 +30,9 @@ public final class Table {
         return this;
     }
 
-    /** Without columns in which no row says anything, and empty where there is no row. */
+    /**
+     * Formats the table without the columns that are empty in every row. Returns an empty string if the table has no rows.
+     */
     public String filled() {
         var body = rows.subList(1, rows.size());
         var said =
@@ -47,7 +51,9 @@ public final class Table {
         return within(Integer.getInteger("selvedge.columns", Integer.MAX_VALUE));
     }
 
-    /** With the widest cells in several lines where it would be wider than a terminal. */
+    /**
+     * Formats the table for a terminal of the given width, wrapping the widest cells if necessary.
+     */
     String within(int columns) {
         var widths = new ArrayList<Integer>();
         var least = new ArrayList<Integer>();
@@ -102,7 +108,9 @@ public final class Table {
         }
     }
 
-    /** Breaks behind words, and behind commas; what is longer than a line has one of its own. */
+    /**
+     * Wraps a cell after spaces and commas. A word that exceeds the width gets its own line.
+     */
     private static List<String> lines(String cell, int width) {
         if (width > 0 && cell.length() <= width) {
             return List.of(cell);

@@ -9,23 +9,26 @@ import java.util.SequencedMap;
 import picocli.CommandLine.Option;
 
 /**
- * People are told at once what is known, and then what nodes add that are far or silent: unless
- * they do not want to wait for those.
+ * A picocli mixin with the {@code --no-wait} option. By default, a command first prints the results that are available immediately, and then waits for slow or unresponsive nodes. The option skips the waiting.
  */
 public final class WaitOption {
     public static final String NAME = "--no-wait";
 
-    /** What is left of 200 ms when a command has started, and printed. */
+    /**
+     * The deadline for the preliminary response, in milliseconds. This is what remains of a 200 ms budget after starting the command and printing the output.
+     */
     private static final String GLANCE_MILLIS = "50";
 
     private static final int NAMED_MAX = 5;
 
     @Option(
             names = NAME,
-            description = "End with what is known at once, without nodes that are far or silent.")
+            description = "Print only the results that are available immediately; do not wait for" + " slow or unresponsive nodes.")
     private boolean hurried;
 
-    /** As if it had been typed, or not. */
+    /**
+     * Creates the option with the given value, without running picocli.
+     */
     public static WaitOption of(boolean hurried) {
         var option = new WaitOption();
         option.hurried = hurried;
@@ -36,7 +39,9 @@ public final class WaitOption {
         return !hurried;
     }
 
-    /** As {@link FabricApi#ask}, for what is known at once. */
+    /**
+     * Sends a query like {@link FabricApi#ask}, but with a short deadline, and returns the results that are available by then.
+     */
     public static JsonView glance(
             FabricApi api, String question, SequencedMap<String, String> parameters)
             throws IOException {
@@ -45,12 +50,15 @@ public final class WaitOption {
         try {
             return new JsonView(api.ask(question, soon));
         } catch (CommandException refused) {
-            // A former release knows no such parameter; any other reason is given again.
+            // Older releases do not support the deadline parameter. Any other error will recur on
+            // the retry.
             return new JsonView(api.ask(question, parameters));
         }
     }
 
-    /** Says whom an answer lacks; true when they are to be waited for. */
+    /**
+     * Prints the nodes that have not responded yet, and returns whether the command should wait for them.
+     */
     public boolean goesOn(PrintWriter out, JsonView answer) {
         var awaited = answer.texts("awaited");
         if (awaited.isEmpty()) {
@@ -59,7 +67,7 @@ public final class WaitOption {
         var whom =
                 awaited.size() > NAMED_MAX ? awaited.size() + " nodes" : String.join(", ", awaited);
         out.print(
-                (hurried ? "\nnot waited for: %s\n" : "\nwaiting for %s ...\n\n").formatted(whom));
+                (hurried ? "\ndid not wait for: %s\n" : "\nwaiting for %s ...\n\n").formatted(whom));
         out.flush();
         return waits();
     }

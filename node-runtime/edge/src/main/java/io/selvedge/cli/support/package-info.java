@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What all commands share: how they end, fail, print and are asked for help. Knows none of them.
+ * Shared support for CLI commands: exit codes, error handling, output formats and common options. This package does not depend on any specific command.
  */
 @NullMarked
 package io.selvedge.cli.support;

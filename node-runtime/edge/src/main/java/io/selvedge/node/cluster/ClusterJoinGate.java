@@ -10,21 +10,25 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Has what only tells of the fabric wait for what makes it, on a machine that has more to do than
- * it can: for a moment, and until all peers are reached by paths that stay as they are.
- *
- * @param busy whether the machine has more to do than it can
- * @param paths how peers are reached now
- * @param patience for how long they have to
+ * Delays joining the Akka cluster while the host is overloaded, so that tunnel setup gets the CPU first. The wait ends when the load drops, when the paths to all peers are stable, or when it times out.
+ * @param busy returns whether the host is overloaded
+ * @param paths returns the current paths to the peers
+ * @param patience the interval between checks, which is also the minimum time for which the paths must be stable
  */
 public record ClusterJoinGate(BooleanSupplier busy, Supplier<Paths> paths, Duration patience) {
-    /** Of waiting without a path more: they may come and go for ever. */
+    /**
+     * The maximum number of intervals to wait without a new direct path. The limit is needed because paths may flap indefinitely.
+     */
     private static final int PATIENCES_MAX = 12;
 
-    /** Peers for which paths have to stay as they are for one patience more. */
+    /**
+     * The paths must be stable for one additional interval per this many peers.
+     */
     private static final int PEERS = 8;
 
-    /** Returns when it is the caller's turn, or the thread was interrupted. */
+    /**
+     * Blocks until the node may join the Akka cluster or the thread is interrupted.
+     */
     public void await() {
         var before = paths.get();
         long most = 0;

@@ -9,7 +9,9 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Hears what probes find, and tells of peers to which packets pass again. Owned by one thread. */
+/**
+ * Watches health probe results and notifies a listener of peers that have recovered after being down. Not thread-safe.
+ */
 public final class PeerRecoveryListener implements Consumer<NodeInput> {
     private final Consumer<Set<Subject>> listener;
     private final Set<Subject> away = new HashSet<>();

@@ -11,7 +11,9 @@ import io.selvedge.paths.PeerHealth;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Whom the fabric plane reaches, by what its actors have left on the board. */
+/**
+ * Reports which nodes the node agent can currently reach, based on the snapshots in the status registry.
+ */
 public record ReachedPeers(StatusRegistry board) implements ReachableNodes {
     @Override
     public boolean cloud() {

@@ -13,32 +13,38 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How soon changes had their effect on a node, as it tells another. Clocks of two nodes differ, so
- * moments travel as ages; here they are nanoseconds of the clock of whoever asked, late by what an
- * answer takes.
- *
- * @param toKernel all changes since the node's process began, as its metrics count them
- * @param toCarries the same, until it carried again
- * @param arrivals what the authority told it, the latest at the end
+ * The times that a node took to apply changes, as reported to another node.
+ * <p>Because clocks differ between nodes, points in time are transmitted as ages. In this record they are nanoseconds on the querying node's monotonic clock, and are late by the response's transit time.
+ * @param toKernel the latency until changes were applied to the kernel, for all changes since the node's process started
+ * @param toCarries the latency until the node was healthy again, for the same period
+ * @param arrivals the configuration revisions that the node has applied, oldest first
  */
 record ApplyTimes(HistogramSnapshot toKernel, HistogramSnapshot toCarries, List<Arrival> arrivals) {
-    /** Of a node that does not tell: it is silent, or of a build that does not count so. */
+    /**
+     * The empty value for a node that is unresponsive or whose version does not report apply times.
+     */
     static final ApplyTimes UNTOLD =
             new ApplyTimes(HistogramSnapshot.NOTHING, HistogramSnapshot.NOTHING, List.of());
 
     private static final double SECOND = 1e9;
 
-    /** Some thirty years: longer than anything runs. */
+    /**
+     * The upper limit for reported ages, in seconds (about 30 years).
+     */
     private static final double AGE_MAX = 1e9;
 
-    /** More than any build counts by; a site's sum has all that one of its nodes tells of. */
+    /**
+     * The maximum number of histogram buckets accepted from a node, which is more than any version uses. The limit matters because a site's histogram merges the buckets of all its nodes.
+     */
     private static final int BOUNDS_MAX = 64;
 
     ApplyTimes {
         arrivals = List.copyOf(arrivals);
     }
 
-    /** Of this node. */
+    /**
+     * Returns the apply times of the local node.
+     */
     static ApplyTimes own(StatusRegistry board) {
         return new ApplyTimes(
                 HistogramSnapshot.of(board.changes().toKernel()),
@@ -46,7 +52,9 @@ record ApplyTimes(HistogramSnapshot toKernel, HistogramSnapshot toCarries, List<
                 board.arrivals().latest());
     }
 
-    /** Reads what another node says of itself. */
+    /**
+     * Parses the apply times that another node reported.
+     */
     static ApplyTimes of(UntrustedReply told, long now) {
         var arrivals = new ArrayList<Arrival>();
         for (var each : told.objects("arrivals")) {
@@ -80,7 +88,9 @@ record ApplyTimes(HistogramSnapshot toKernel, HistogramSnapshot toCarries, List<
         return new HistogramSnapshot(counts);
     }
 
-    /** What {@link #of} reads. */
+    /**
+     * Returns the JSON fields that {@link #of} parses.
+     */
     Map<String, Object> fields(long now) {
         return Map.of(
                 "toKernel",

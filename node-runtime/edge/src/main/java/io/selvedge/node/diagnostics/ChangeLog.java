@@ -13,18 +13,18 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last changes of what is wanted, and what the authority made of each: on the cloud node that
- * reads the manifests, since it began to. Thread-safe.
+ * Records the most recent changes of the desired state, with the view before and after each change. The log is in memory, and is only filled on the cloud node that reads the manifests. Thread-safe.
  */
 public final class ChangeLog {
     static final int KEPT = 16;
 
-    /** Of a large fabric fewer changes are kept, for each takes views of all its nodes. */
+    /**
+     * The limit on changes multiplied by nodes. A large fabric retains fewer changes, because each change stores views of all nodes.
+     */
     private static final int NODES_KEPT = 50_000;
 
     /**
-     * So long after its entities were told of a change the authority's records still follow from
-     * it: some come from other cloud nodes. What it says later is no part of any change.
+     * The period after the entities have received a change during which new authority records are still attributed to it. The delay is needed because some records come from other cloud nodes. Later records belong to no change.
      */
     static final Duration FOLLOWS = Duration.ofSeconds(10);
 
@@ -34,12 +34,11 @@ public final class ChangeLog {
     private @Nullable Long done;
 
     /**
-     * A change of what is wanted.
-     *
-     * @param id names what is wanted since
-     * @param at when the authority began with it, in nanoseconds of a clock that never jumps
-     * @param before what was believed then; null when it had been wanted before this node began
-     * @param after what was believed once the authority had done its part
+     * A change of the desired state.
+     * @param id the ID of the new desired state
+     * @param at the time at which the authority started to process the change, in monotonic nanoseconds
+     * @param before the view at that time, or null if this was already the desired state when the node started
+     * @param after the view after the authority had processed the change
      */
     record Change(String id, long at, @Nullable View before, View after) {}
 
@@ -47,7 +46,9 @@ public final class ChangeLog {
         this.clock = clock;
     }
 
-    /** Hears what is believed, whenever that is something else. */
+    /**
+     * Updates the current view. Must be called whenever the view changes.
+     */
     public synchronized void believe(View view) {
         latest = view;
         var last = changes.peekLast();
@@ -84,12 +85,16 @@ public final class ChangeLog {
         }
     }
 
-    /** The latest at the end. */
+    /**
+     * Returns the retained changes, oldest first.
+     */
     synchronized List<Change> changes() {
         return List.copyOf(changes);
     }
 
-    /** The latest whose name begins so; -1 for none. */
+    /**
+     * Returns the index of the latest change whose ID starts with the given prefix, or -1 if there is none.
+     */
     static int find(List<Change> changes, String id) {
         int index = changes.size() - 1;
         while (index >= 0 && !changes.get(index).id().startsWith(id)) {
@@ -98,11 +103,13 @@ public final class ChangeLog {
         return index;
     }
 
-    /** Why nothing can be said of a change. */
+    /**
+     * Returns the error message for a change ID that is not in the log.
+     */
     static String without(List<Change> known, String id) {
         return known.isEmpty()
-                ? "no change is known here: ask the cloud node that reads the manifests"
-                : "'%s' is none of the last %d changes since this node began: %s"
+                ? "this node has no record of changes: run the command on the cloud" + " node that reads the manifests"
+                : "change '%s' is not among the last %d changes since this node started: %s"
                         .formatted(
                                 id,
                                 KEPT,

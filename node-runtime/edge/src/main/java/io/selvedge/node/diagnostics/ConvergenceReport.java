@@ -24,9 +24,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who carries what was wanted, and how long that took, from what nodes told: by {@code
- * convergence.schema.json}. A node that carries what was wanted later carries the former, too; one
- * that tells nothing is never counted as carrying.
+ * Computes from the nodes' responses which nodes have applied a change of the desired state, and how long that took. The result follows {@code convergence.schema.json}.
+ * <p>A node that has converged on a later change has also converged on all earlier changes. A node that does not respond is never considered converged.
  */
 final class ConvergenceReport {
     private static final double SECOND = 1e9;
@@ -37,14 +36,15 @@ final class ConvergenceReport {
     private final List<Asked> nodes;
     private final Moment now;
 
-    /** What a node told. */
+    /**
+     * The check results and apply times that one node reported.
+     */
     record Asked(Subject node, String site, NodeCheckResult checked, ApplyTimes landed) {}
 
     /**
-     * When they were asked.
-     *
-     * @param nanos the same by the clock that never jumps
-     * @param seen when nodes last answered anything, by name
+     * The time at which the nodes were queried.
+     * @param nanos the same time on the monotonic clock
+     * @param seen the time of each node's last successful probe, by node name
      */
     record Moment(Instant time, long nanos, Map<String, Instant> seen) {
         Instant at(long then) {
@@ -52,28 +52,30 @@ final class ConvergenceReport {
         }
     }
 
-    /** How far a node is with a change. */
+    /**
+     * The convergence state of a node with respect to one change.
+     */
     private enum State {
         CARRIES,
-        /** Its machine does, and not all of its tunnels carry with it. */
+        /**
+         * The change is applied on the host, but not all tunnels have been healthy since.
+         */
         HELD,
         BEHIND,
         UNKNOWN
     }
 
     /**
-     * How a node fares with a change.
-     *
-     * @param change its index; -1 for what is believed now, where no change is known
-     * @param arrival what came with it; null when that is not known
+     * The progress of one node in applying one change.
+     * @param change the index of the change, or -1 for the current view if no change is known
+     * @param arrival the revision with which the node applied the change, or null if it is unknown
      */
     private record Progress(Asked of, int change, State state, @Nullable Arrival arrival) {}
 
     /**
-     * Judges.
-     *
-     * @param view what is believed now
-     * @param changes the latest at the end
+     * Creates a report from the nodes' responses.
+     * @param view the current view
+     * @param changes the recent changes, oldest first
      */
     ConvergenceReport(View view, List<Change> changes, List<Asked> nodes, Moment now) {
         this.view = view;
@@ -91,7 +93,9 @@ final class ConvergenceReport {
                 : GrantDigest.concerned(before, change.after());
     }
 
-    /** All changes that nodes counted, by site, and the nodes that do not carry the latest. */
+    /**
+     * Returns the report for all changes: the latencies by site, and the nodes that have not converged on their latest change.
+     */
     Map<String, @Nullable Object> ofAll() {
         var sites = new TreeMap<String, Site>();
         var latest = new ArrayList<Progress>();
@@ -113,7 +117,9 @@ final class ConvergenceReport {
         return body(changes.size() - 1, latest, sites, behind);
     }
 
-    /** One change by its index: all nodes that it concerned. */
+    /**
+     * Returns the report for the change with the given index, which lists all nodes that the change affected.
+     */
     Map<String, @Nullable Object> of(int index) {
         var sites = new TreeMap<String, Site>();
         var all = new ArrayList<Progress>();
@@ -139,7 +145,9 @@ final class ConvergenceReport {
                 : HistogramSnapshot.NOTHING.with(seconds);
     }
 
-    /** The latest change that concerned a node; -1 for none that is known. */
+    /**
+     * Returns the index of the latest change that affected a node, or -1 if none is known.
+     */
     private int newest(Subject node) {
         int index = changes.size() - 1;
         while (index >= 0 && !concerned.get(index).contains(node)) {
@@ -178,7 +186,9 @@ final class ConvergenceReport {
         return new Progress(asked, change, state, first);
     }
 
-    /** What the node is told once it has heard of the change, or of a later one. */
+    /**
+     * Returns the configuration digests that show that a node has received the given change or a later one.
+     */
     private Set<String> wanted(Subject node, int change) {
         var wanted = new HashSet<>(Set.of(GrantDigest.told(view, node)));
         for (int later = Math.max(change, 0); later < changes.size(); later++) {
@@ -189,7 +199,9 @@ final class ConvergenceReport {
         return wanted;
     }
 
-    /** The same may have been wanted before. */
+    /**
+     * Returns whether a revision was applied after the change started. An earlier desired state may have had the same digest.
+     */
     private boolean isSince(Arrival arrival, int change) {
         return !isTimed(change) || arrival.heldAt() - changes.get(change).at() >= 0;
     }
@@ -258,7 +270,9 @@ final class ConvergenceReport {
         return fields;
     }
 
-    /** The latest change that a node is known to carry; -1 when it is none of these. */
+    /**
+     * Returns the index of the latest change on which a node is known to have converged, or -1 if it is not among the retained changes.
+     */
     private int carried(Asked node) {
         var told =
                 node.landed().arrivals().reversed().stream()
@@ -312,8 +326,8 @@ final class ConvergenceReport {
                     !checked.wrong().isEmpty()
                             ? checked.wrong().getFirst()
                             : progress.state() == State.HELD
-                                    ? "its tunnels are yet to be seen to carry"
-                                    : "it has yet to hear of it, or to do it";
+                                    ? "the change is applied, but the tunnels have not" + " been confirmed healthy yet"
+                                    : "the node has not received or applied the change yet";
         };
     }
 
@@ -321,7 +335,9 @@ final class ConvergenceReport {
         return now.at(at).toString();
     }
 
-    /** The nodes of one site. */
+    /**
+     * The aggregated convergence counts and latencies of the nodes of one site.
+     */
     private record Site(
             long nodes,
             long carrying,

@@ -92,7 +92,7 @@ public sealed interface DiagnosticsRequest {
         }
         if (!millis.matches("\\d{1,9}") || Integer.parseInt(millis) > MAX_TIMEOUT_MILLIS) {
             throw new IllegalArgumentException(
-                    "within is '%s', not 0 to %d milliseconds"
+                    "invalid parameter within='%s': must be from 0 to %d milliseconds"
                             .formatted(millis, MAX_TIMEOUT_MILLIS));
         }
         return Duration.ofMillis(Integer.parseInt(millis));
@@ -114,7 +114,7 @@ public sealed interface DiagnosticsRequest {
 
     private static long parseQueryNumber(String text) {
         if (!text.matches("[0-9]{1,18}")) {
-            throw new IllegalArgumentException("'%s' is not the number of a query".formatted(text));
+            throw new IllegalArgumentException("'%s' is not a valid query sequence number".formatted(text));
         }
         return Long.parseLong(text);
     }

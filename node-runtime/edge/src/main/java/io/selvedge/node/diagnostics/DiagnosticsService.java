@@ -43,9 +43,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers what takes the knowledge of several nodes: each is asked for what it alone knows. Answers
- * are {@code {"status": .., "body": ..}}, with HTTP's codes. Thread-safe; whoever asks waits some
- * seconds at most.
+ * Answers diagnostic queries that need information from several nodes, such as {@code explain}, {@code doctor} and {@code ping}, by querying each node involved.
+ * <p>Responses have the form {@code {"status": .., "body": ..}} with HTTP status codes. Thread-safe. Calls block for at most a few seconds.
  */
 public final class DiagnosticsService {
     private final StatusRegistry board;
@@ -57,8 +56,9 @@ public final class DiagnosticsService {
     private final NodeQueryRouter viewpoints;
 
     /**
-     * @param absent as {@code NodeAuthority.absent}
-     * @param problems as {@code NodeAuthority.problems}
+     * Creates the service for the local node.
+     * @param absent see {@link NodeAuthority#absent}
+     * @param problems see {@link NodeAuthority#problems}
      */
     public DiagnosticsService(
             StatusRegistry board,
@@ -77,26 +77,30 @@ public final class DiagnosticsService {
         this.pairs = new PairDiagnostics(board, this.others, pings, meant);
     }
 
-    /** The way to other nodes: what they {@link #tell}. */
+    /**
+     * The transport for queries to other nodes, which answer them with {@link #tell}.
+     */
     @FunctionalInterface
     public interface Others {
         /**
-         * Asks one.
-         *
-         * @param node its fabric address
-         * @return fails when there is no answer in time, with an {@link IllegalStateException} when
-         *     nobody could be asked
+         * Sends a query to one node.
+         * @param node the node's fabric address
+         * @return the response; fails on timeout, or with an {@link IllegalStateException} if the query could not be sent
          */
         CompletionStage<String> ask(IpAddress node, String question, Duration patience);
     }
 
-    /** Sends echo requests as {@link io.selvedge.driver.ip.PodEcho} does. */
+    /**
+     * Sends ICMP echo requests from a pod's network, like {@link io.selvedge.driver.ip.PodEcho}.
+     */
     @FunctionalInterface
     public interface Pods {
         List<Double> echo(@Nullable IpAddress source, IpAddress to, int count) throws IOException;
     }
 
-    /** There is no answer, for this reason. */
+    /**
+     * Thrown when a diagnostic query fails. Has an HTTP status code and a message for the user.
+     */
     static final class Problem extends RuntimeException {
         private static final long serialVersionUID = 1;
         private final int status;
@@ -143,8 +147,7 @@ public final class DiagnosticsService {
     }
 
     /**
-     * What this node tells another that asks with {@link Others}; empty for whom it does not
-     * concern. May wait for echoes.
+     * Answers a query that another node sent through {@link Others}. Returns an empty string if the sender is not allowed to send that query. May block while waiting for echo replies.
      */
     public String tell(IpAddress asker, String question) {
         var decided = board.decided();
@@ -178,14 +181,16 @@ public final class DiagnosticsService {
         };
     }
 
-    /** What a peer has recorded of its tunnel with this node; fails while it cannot be asked. */
+    /**
+     * Fetches a peer's flight record of its tunnel to this node. The result fails if the peer is unreachable.
+     */
     public CompletionStage<String> flight(String peer) {
         var decided = board.decided();
         var path = board.paths().peers().get(peer);
         var node = decided == null ? null : Explainer.find(decided.view(), peer);
         return decided == null || node == null || path == null || path.state() != PeerPath.State.UP
                 ? CompletableFuture.failedStage(
-                        new IllegalStateException("no way leads to " + peer))
+                        new IllegalStateException("no path to " + peer + " is up"))
                 : others.way()
                         .ask(
                                 grant(decided, node).fabricAddress(),
@@ -193,7 +198,9 @@ public final class DiagnosticsService {
                                 Duration.ofSeconds(4));
     }
 
-    /** By {@code checks.schema.json}. */
+    /**
+     * Collects the check results of all nodes, in the format of {@code checks.schema.json}.
+     */
     private Map<String, @Nullable Object> checks(Decided decided, QueryDeadline glance) {
         var body = new LinkedHashMap<String, @Nullable Object>();
         body.put(
@@ -215,7 +222,9 @@ public final class DiagnosticsService {
         return body;
     }
 
-    /** By {@code convergence.schema.json}; of all changes unless one is named. */
+    /**
+     * Builds the convergence report for the given change, or for all changes if it is null, in the format of {@code convergence.schema.json}.
+     */
     private Map<String, @Nullable Object> convergence(Decided decided, @Nullable String change) {
         if (change != null) {
             index(changes.changes(), change);
@@ -286,7 +295,7 @@ public final class DiagnosticsService {
             var ended = board.faults().standing().get(StatusRegistry.GRANT);
             throw new Problem(
                     503,
-                    ended == null ? "nothing is known of the fabric yet: ask again soon" : ended);
+                    ended == null ? "this node has not received the fabric's configuration yet: try" + " again shortly" : ended);
         }
         return decided;
     }

@@ -31,20 +31,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node tells of its names: by {@code resolve.schema.json} and {@code queries.schema.json}.
+ * Answers diagnostic queries about a node's DNS server, in the formats of {@code resolve.schema.json} and {@code queries.schema.json}.
  */
 record DnsDiagnostics(StatusRegistry board, View view) {
-    /** An answer has to fit. */
+    /**
+     * The maximum number of records and of endpoints in a response, which bounds its size.
+     */
     private static final int SHOWN_MAX = 60;
 
     private static final long PATIENCE_SECONDS = 5;
 
-    /** Below so many dots, a pod tries its search path first. */
+    /**
+     * The {@code ndots} setting of a pod's resolver. For a name with fewer dots, the search path is tried first.
+     */
     private static final int NDOTS = 5;
 
     /**
-     * Takes a name as a pod of the namespace {@code default} would, and an address for its PTR
-     * record.
+     * Resolves a name as a pod in the namespace {@code default} would. An IP address is resolved to its PTR record.
      */
     Map<String, @Nullable Object> resolve(String name, String type) {
         var served = served();
@@ -65,10 +68,12 @@ record DnsDiagnostics(StatusRegistry board, View view) {
         return fields;
     }
 
-    /** The same fields of what another node says. */
+    /**
+     * Copies the fields of a {@link #resolve} result from another node's reply, in sanitized form.
+     */
     static Map<String, @Nullable Object> of(UntrustedReply told) {
         if (!told.text("problem").isEmpty()) {
-            return Map.of("problem", "says: " + told.text("problem"));
+            return Map.of("problem", "reports: " + told.text("problem"));
         }
         var fields =
                 new LinkedHashMap<String, @Nullable Object>(
@@ -92,7 +97,9 @@ record DnsDiagnostics(StatusRegistry board, View view) {
         return fields;
     }
 
-    /** From a number on. */
+    /**
+     * Returns the entries of the query log, starting at the given sequence number.
+     */
     Map<String, @Nullable Object> queries(long from) {
         var entries = await(served().server().log(from));
         return Map.of("queries", entries.stream().map(DnsDiagnostics::query).toList());
@@ -177,10 +184,10 @@ record DnsDiagnostics(StatusRegistry board, View view) {
         var ready =
                 listed.candidate().claim() == null
                         ? "ready"
-                        : "ready by its node's word, which the API does not know yet";
+                        : "ready according to its node, but not yet according to the" + " Kubernetes API";
         return listed.nearness() == ServiceSpec.Nearness.ALL
                 ? ready
-                : ready + "; of this " + listed.nearness();
+                : ready + "; in the same " + listed.nearness();
     }
 
     private List<String> notes(Resolution resolution) {
@@ -190,7 +197,7 @@ record DnsDiagnostics(StatusRegistry board, View view) {
                 .forEach((upstream, state) ->
                         notes.add("upstream %s: %s".formatted(NameServers.text(upstream), state)));
         if (resolution.origin() != Origin.ZONE && resolution.upstreams().isEmpty()) {
-            notes.add("there is no upstream: see selvedge.node.dns.resolv-conf");
+            notes.add("no upstream DNS server is configured: check selvedge.node.dns.resolv-conf");
         }
         Stream.of(board.faults(), board.notes())
                 .map(said -> said.standing().get(DnsController.PART))
@@ -204,11 +211,11 @@ record DnsDiagnostics(StatusRegistry board, View view) {
             case DnsServerState.Served served -> served;
             case DnsServerState.Starting _ ->
                     throw new DiagnosticsService.Problem(
-                            503, "its name server has yet to start: ask again soon");
+                            503, "the node's DNS server has not started yet: try again shortly");
             case DnsServerState.Off _ ->
                     throw new DiagnosticsService.Problem(
                             404,
-                            "it has no name server: selvedge.node.dns is off, or its pods are another CNI's");
+                            "the node has no DNS server: selvedge.node.dns is" + " disabled, or another CNI plugin manages its pods");
         };
     }
 
@@ -217,7 +224,7 @@ record DnsDiagnostics(StatusRegistry board, View view) {
             return answer.orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS).join();
         } catch (CompletionException silent) {
             throw new DiagnosticsService.Problem(
-                    503, "its name server does not answer: " + silent.getCause());
+                    503, "the node's DNS server did not respond: " + silent.getCause());
         }
     }
 }

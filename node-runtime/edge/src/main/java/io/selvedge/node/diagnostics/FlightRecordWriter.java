@@ -24,22 +24,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes what both ends recorded of a tunnel that failed into one file (R7): this end's at once,
- * the other's as soon as that can be asked. Thread-safe.
- *
+ * Writes the event history of a failed tunnel, as recorded by both ends, to one file. The local events are written first, and the peer's events are added as soon as the peer can be queried. Thread-safe.
  * @see FlightRecorder
  */
 public final class FlightRecordWriter {
-    /** Below the node's data directory. */
+    /**
+     * The subdirectory of the node's data directory that contains the flight records.
+     */
     public static final String FOLDER = "flights";
 
     static final int FILES_MAX = 32;
 
     private static final Logger LOG = LoggerFactory.getLogger(FlightRecordWriter.class);
 
-    /** Of pauses: for so long the other end is asked, and then the same tunnel left alone. */
+    /**
+     * The maximum number of attempts to query the peer, one per {@link #pause}.
+     */
     private static final int ASKED = 360;
 
+/**
+     * The number of intervals after a flight record during which further failures of the same tunnel are ignored.
+     */
     private static final int RESTS = 30;
 
     private static final int AT_ONCE = 16;
@@ -59,8 +64,9 @@ public final class FlightRecordWriter {
     private record Line(Instant at, String node, String says) {}
 
     /**
-     * @param ask gives what a peer, by its name, answers to {@link PeerRequest.FlightRecord}
-     * @param pause after a failure, for its reason to be found, and between two questions
+     * Creates a writer that stores its files under the given data directory.
+     * @param ask sends {@link #QUESTION} to the peer with the given name and returns the response
+     * @param pause the delay after a failure, which allows time to diagnose its cause, and the delay between two queries
      */
     public FlightRecordWriter(
             String self,
@@ -76,8 +82,7 @@ public final class FlightRecordWriter {
     }
 
     /**
-     * What a node answers to {@link PeerRequest.FlightRecord}: ages, so that no two clocks have to
-     * agree.
+     * Formats the response to {@link #QUESTION}. Events have ages instead of timestamps, so the clocks of the two nodes need not agree.
      */
     static String answer(List<FlightRecorder.Note> notes) {
         return notes.stream()
@@ -85,7 +90,9 @@ public final class FlightRecordWriter {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** Returns at once. */
+    /**
+     * Starts writing a flight record for the failed tunnel to a peer. Does not block.
+     */
     public void failed(String peer) {
         var at = Instant.now();
         if (busy.size() < AT_ONCE && busy.add(peer)) {
@@ -94,14 +101,15 @@ public final class FlightRecordWriter {
                     .start(() -> {
                         try {
                             Thread.sleep(pause);
-                            // The other end may only have been the first to hear of a new plan.
+                            // The tunnel may only have gone down because the peer received a new
+                            // plan first.
                             if (recorder.hasFailed(peer)) {
                                 gather(peer, at);
                                 Thread.sleep(pause.multipliedBy(RESTS));
                             }
                         } catch (IOException | InterruptedException failed) {
                             LOG.warn(
-                                    "what happened to the tunnel with {} is not on disk: {}",
+                                    "failed to write the flight record of the tunnel to {}: {}",
                                     peer,
                                     failed.toString());
                         } finally {
@@ -114,7 +122,7 @@ public final class FlightRecordWriter {
     private void gather(String peer, Instant at) throws IOException, InterruptedException {
         var file = folder.resolve("%s-%s.txt".formatted(NAMED.format(at), peer));
         write(file, peer, at, List.of());
-        LOG.info("the tunnel with {} has failed; its last minutes are in {}", peer, file);
+        LOG.info("the tunnel to {} failed; the events of its last minutes are in {}", peer, file);
         for (int i = 0; i < ASKED && recorder.hasFailed(peer); i++) {
             var theirs =
                     lines(
@@ -141,13 +149,13 @@ public final class FlightRecordWriter {
     private synchronized void write(Path file, String peer, Instant at, List<Line> theirs)
             throws IOException {
         var head =
-                "The tunnel between %s and %s failed at %s. Times are UTC, by the clock of %1$s.%s%n%n"
+                ("The tunnel between %s and %s failed at %s. Times are in UTC," + " according to the clock of %1$s.%s%n%n")
                         .formatted(
                                 self,
                                 peer,
                                 at.truncatedTo(ChronoUnit.SECONDS),
                                 theirs.isEmpty()
-                                        ? " %s could not be asked yet.".formatted(peer)
+                                        ? (" The events of %s are missing because it could not" + " be queried yet.").formatted(peer)
                                         : "");
         var column = "%s  %-" + Math.max(self.length(), peer.length()) + "s  %s%n";
         var text =

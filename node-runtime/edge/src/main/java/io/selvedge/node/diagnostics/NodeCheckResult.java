@@ -18,15 +18,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a node fares by its own checks.
- *
- * @param current whether it holds what the asking node believes of it, and its machine does
- * @param carrying tunnels that packets pass, of all that there are
- * @param dropped packets, by its filter, since the machine started; null when it does not tell
- * @param silent the peers that packets do not pass to, as far as their names fit into an answer
- * @param wrong a sentence each
- * @param weak what carries, and not as planned: a sentence each
- * @param problem why nothing else is known; null when it is
+ * The result of one node's health checks, as shown by {@code selvedge doctor}.
+ * @param current whether the node has the same records for itself as the querying node, and has applied them to its host
+ * @param carrying the number of healthy tunnels
+ * @param dropped the number of packets that the node's firewall has dropped since the host started, or null if not reported
+ * @param silent the names of the peers whose tunnels are not healthy, truncated to fit in a response
+ * @param wrong the errors, one message each
+ * @param weak the warnings about things that work but not as planned, one message each
+ * @param problem the reason why the node could not be checked, or null if it was checked
  */
 record NodeCheckResult(
         String node,
@@ -39,10 +38,14 @@ record NodeCheckResult(
         List<String> wrong,
         List<String> weak,
         @Nullable String problem) {
-    /** The others are like them, and an answer has to fit. */
+    /**
+     * The maximum number of errors and of warnings in a result. Further messages are usually similar, and the response size is limited.
+     */
     private static final int SENTENCES_MAX = 30;
 
-    /** Letters of names: more than a thousand of them, as people give them. */
+    /**
+     * The maximum total length of the listed peer names, in characters. This is enough for more than a thousand typical names.
+     */
     private static final int SILENT_MAX = 20_000;
 
     NodeCheckResult {
@@ -57,9 +60,8 @@ record NodeCheckResult(
     }
 
     /**
-     * Of this node.
-     *
-     * @param revision what the asking node believes of it
+     * Runs the checks on the local node.
+     * @param revision the digest of this node's records in the querying node's view
      */
     static NodeCheckResult own(
             String name, StatusRegistry board, Decided decided, String revision) {
@@ -73,10 +75,10 @@ record NodeCheckResult(
             if (known.health() != Health.CARRIES) {
                 wrong.add("tunnel to %s: %s".formatted(peer, says(known)));
             } else if (fault != null && fault.step() == Step.DETOUR) {
-                weak.add("%s is reached by the relay: %s".formatted(peer, fault.words()));
+                weak.add("traffic to %s falls back to the relay: %s".formatted(peer, fault.words()));
             }
         });
-        // Also those that nobody has looked at yet.
+        // This includes peers that have not been probed yet.
         var peers = decided.plan().peers().values();
         var silent =
                 peers.stream()
@@ -119,12 +121,14 @@ record NodeCheckResult(
         var fault = known.fault();
         return fault == null
                 ? lower(known.health())
-                        + (known.health() == Health.DEAD ? "; the reason is being looked for" : "")
-                : "%s at %s: %s"
+                        + (known.health() == Health.DEAD ? "; the cause is still being diagnosed" : "")
+                : "%s at the %s step: %s"
                         .formatted(lower(known.health()), lower(fault.step()), fault.words());
     }
 
-    /** Reads what another node says of itself. */
+    /**
+     * Parses the check result that another node reported.
+     */
     static NodeCheckResult of(String node, UntrustedReply told) {
         return new NodeCheckResult(
                 node,

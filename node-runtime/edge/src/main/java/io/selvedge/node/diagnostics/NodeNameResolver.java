@@ -11,14 +11,16 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Finds the node that somebody means.
- *
- * @param absent why somebody whom the authority knows by a name is no node; empty for strangers
+ * Finds the node that a user refers to by name, fabric address or pod address.
+ * @param absent returns the reason why a name that the authority knows is not currently a node, or empty for unknown names
  */
 record NodeNameResolver(Function<String, Optional<String>> absent) {
     private static final int NOT_FOUND = 404;
 
-    /** A {@link Problem} says what became of it, or who else may be meant. */
+    /**
+     * Returns the node that the text refers to.
+     * @throws Problem if there is no such node; the message explains what happened to the node, or suggests similar names
+     */
     Subject node(Decided decided, String text) {
         var node = Explainer.find(decided.view(), text);
         if (node != null) {
@@ -35,13 +37,13 @@ record NodeNameResolver(Function<String, Optional<String>> absent) {
                 DiagnosticsService.isCloud(decided, decided.plan().self())
                         ? absent.apply(text)
                                 .orElse(
-                                        "no node is called '%s'%s"
+                                        "node '%s' not found%s"
                                                 .formatted(
                                                         text,
                                                         near.isEmpty()
-                                                                ? ": see 'selvedge nodes'"
+                                                                ? ": run 'selvedge nodes' to list the nodes"
                                                                 : hint))
-                        : "this node knows no '%s': there is none, or the two share no Community; a cloud node knows all%s"
+                        : ("node '%s' not found: it does not exist, or it shares no" + " Community with this node; run the command on a cloud" + " node, which knows all nodes%s")
                                 .formatted(text, hint));
     }
 }

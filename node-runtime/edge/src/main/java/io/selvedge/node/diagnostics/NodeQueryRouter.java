@@ -13,9 +13,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Services and names as one node has them: this one, or another that is asked. Thread-safe. */
+/**
+ * Runs service and DNS diagnostic queries on the node that the user selects, which is either the local node or a remote node. Thread-safe.
+ */
 record NodeQueryRouter(StatusRegistry board, RemoteNodeClient others, NodeNameResolver meant) {
-    /** By {@code service.schema.json}; from this node unless another, or a pod, is named. */
+    /**
+     * Returns a node's endpoint selection for a service, in the format of {@code service.schema.json}. The local node is used unless {@code from} names another node or a pod.
+     */
     Map<String, @Nullable Object> service(Decided decided, String text, @Nullable String from) {
         var service = ServiceDiagnostics.meant(board.serving().services(), text);
         var body = new LinkedHashMap<String, @Nullable Object>();
@@ -30,7 +34,9 @@ record NodeQueryRouter(StatusRegistry board, RemoteNodeClient others, NodeNameRe
         return body;
     }
 
-    /** By {@code resolve.schema.json}; from whom as of a service. */
+    /**
+     * Resolves a name on a node, in the format of {@code resolve.schema.json}. The local node is used unless {@code from} names another node or a pod.
+     */
     Map<String, @Nullable Object> resolve(
             Decided decided, String name, String type, @Nullable String from) {
         var _ = DnsDiagnostics.tried(name, type, DomainName.ROOT);
@@ -50,7 +56,9 @@ record NodeQueryRouter(StatusRegistry board, RemoteNodeClient others, NodeNameRe
         }
     }
 
-    /** What this node says, or the one that somebody names by itself or by a pod; with its name. */
+    /**
+     * Runs a query on the local node, or on the node that {@code from} names directly or through one of its pods. The result includes that node's name.
+     */
     private Map<String, @Nullable Object> account(
             Decided decided,
             @Nullable String from,
@@ -70,7 +78,7 @@ record NodeQueryRouter(StatusRegistry board, RemoteNodeClient others, NodeNameRe
                                 : meant.node(decided, from);
         var name = DiagnosticsService.name(decided, node);
         if (!node.equals(self) && !DiagnosticsService.isCloud(decided, self)) {
-            throw new Problem(403, name + " tells this to cloud nodes alone: ask on one, or there");
+            throw new Problem(403, name + " only accepts this query from cloud nodes: run the command on a cloud" + " node, or on that node itself");
         }
         var body = new LinkedHashMap<String, @Nullable Object>();
         body.put("from", name);
@@ -85,8 +93,7 @@ record NodeQueryRouter(StatusRegistry board, RemoteNodeClient others, NodeNameRe
                                         why ->
                                                 Map.<String, @Nullable Object>of(
                                                         "problem",
-                                                        why
-                                                                + "; on its own host it answers also then"))
+                                                        why + "; the command still works on that node's own host"))
                                 .toCompletableFuture()
                                 .join());
         if (body.get("problem") instanceof String why) {

@@ -38,11 +38,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node answers when asked for its status: one JSON document, by {@code status.schema.json}.
+ * Builds a node's status as a JSON document in the format of {@code status.schema.json}.
  */
 public final class NodeStatus {
     /**
-     * Within the JVM's first second, which also knows its start, and a hundred classes to tell it.
+     * The approximate start time of the process, accurate to a second. Reading the JVM's exact start time would load about a hundred classes.
      */
     private static final long STARTED = System.nanoTime();
 
@@ -75,13 +75,17 @@ public final class NodeStatus {
         return DiagnosticsService.json(document());
     }
 
-    /** What monitoring reads of the same. */
+    /**
+     * Returns the Prometheus metrics for the same status data.
+     */
     public NodeMetrics metrics(ProbeCounts probes, Path enrolment) {
         return new NodeMetrics(
                 board, ledger, probes, drops, new CertificateAges(enrolment), this::uptimes);
     }
 
-    /** For how long the process and each plane has run; zero for one that does not. */
+    /**
+     * Returns the uptimes of the JVM, the node agent and the Akka cluster member. The uptime is zero for a part that is not running.
+     */
     SortedMap<String, Duration> uptimes() {
         var plane = cluster.get();
         return new TreeMap<>(
@@ -130,7 +134,9 @@ public final class NodeStatus {
         return document;
     }
 
-    /** Null unless the node chooses among several. */
+    /**
+     * Returns the preferred and the active connectors of this node, or null if the node has no choice of connectors.
+     */
     private @Nullable Map<String, List<String>> connectors() {
         var decided = board.decided();
         var settings = decided == null ? null : decided.view().settings();
@@ -227,7 +233,7 @@ public final class NodeStatus {
 
     private @Nullable Map<String, Long> drops() {
         if (!board.begun().toCompletableFuture().isDone()) {
-            return null; // Who asks again and again would hold the start up.
+            return null; // Frequent status requests would otherwise slow down the start.
         }
         try {
             var packets = new TreeMap<String, Long>();

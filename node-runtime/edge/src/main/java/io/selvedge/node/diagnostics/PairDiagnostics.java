@@ -27,20 +27,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Joins what both ends, the records and an echo say of the way between two nodes. Thread-safe. */
+/**
+ * Explains the path between two nodes by combining the reports of both nodes, the records and a live echo test. Thread-safe.
+ */
 record PairDiagnostics(
         StatusRegistry board, RemoteNodeClient others, Pings pings, NodeNameResolver meant) {
-    /** For an echo that is all but sure to get lost. */
+    /**
+     * The short timeout for an echo request that will almost certainly be lost.
+     */
     private static final Duration HOPELESS = Duration.ofMillis(100);
 
-    /** By {@code explain.schema.json}. */
+    /**
+     * Explains both directions of the path between two nodes, in the format of {@code explain.schema.json}.
+     */
     Map<String, @Nullable Object> explain(
             Decided decided, String from, String to, QueryDeadline glance) {
         var one = meant.node(decided, from);
         var other = meant.node(decided, to);
         if (one.equals(other)) {
             throw new Problem(
-                    400, "%s and %s are one node: its pods need no tunnel".formatted(from, to));
+                    400, "%s and %s are on the same node, so their traffic needs no tunnel".formatted(from, to));
         }
         var there = way(decided, one, other);
         var back = way(decided, other, one);
@@ -50,7 +56,8 @@ record PairDiagnostics(
                         account(decided, one, other, there, glance),
                         account(decided, other, one, back, glance));
         var self = decided.plan().self();
-        // Nobody waits for packets without a tunnel, nor for a silent node to send some.
+        // Wait only briefly for the echo if there is no tunnel or if the node that would send it is
+        // unresponsive.
         if (told.stream().anyMatch(PathExplanation::lacksTunnel)
                 || (told.getFirst().problem() != null
                         && !other.equals(self)
@@ -66,7 +73,7 @@ record PairDiagnostics(
                         ? IsolatedPair.of(decided.view(), one, other)
                         : Optional.<Reached>empty();
         var known = PathExplanation.knowing(told, apart);
-        var echo = glance.await("an echo", looked);
+        var echo = glance.await("the echo reply", looked);
         var ways =
                 echo.map(passes -> PathExplanation.now(known, passes))
                         .orElseGet(() -> known.stream().map(PathExplanation::unconfirmed).toList());
@@ -86,7 +93,9 @@ record PairDiagnostics(
         return body;
     }
 
-    /** For an end that tells nothing a cloud node says what the records do. */
+    /**
+     * Waits for one node's explanation. If that node provides none, a cloud node derives the explanation from the records.
+     */
     private static PathExplanation account(
             Decided decided,
             Subject from,
@@ -101,7 +110,7 @@ record PairDiagnostics(
                                         name,
                                         name(decided, to),
                                         List.of(),
-                                        name + " has yet to answer"));
+                                        name + " has not responded yet"));
         return told.problem() != null && isCloud(decided, decided.plan().self())
                 ? new PathExplanation(
                         name,
@@ -111,7 +120,9 @@ record PairDiagnostics(
                 : told;
     }
 
-    /** A pod that somebody names may be silent where the one that answers probes is not. */
+    /**
+     * Also pings the destination pod if the user named one, because that pod may be unresponsive although its node's probe pod responds.
+     */
     private PathExplanation toPod(
             Decided decided,
             PathExplanation way,
@@ -135,7 +146,8 @@ record PairDiagnostics(
         var begin = name(decided, from);
         var end = name(decided, to);
         var far = grant(decided, to);
-        // An edge knows the cloud's other nodes as what lies behind its connector.
+        // An edge node knows the other cloud nodes only as destinations behind its connector, so
+        // query the path to the connector.
         var asked =
                 grant(decided, from).isEdge()
                                 && !far.isEdge()
@@ -147,7 +159,7 @@ record PairDiagnostics(
                 why -> new PathExplanation(begin, end, List.of(), begin + " " + why);
         return !to.equals(self) && !isCloud(decided, self)
                 ? CompletableFuture.completedStage(
-                        silent.apply("tells this to cloud nodes alone: ask on one"))
+                        silent.apply("only accepts this query from cloud nodes: run the command" + " on a cloud node"))
                 : others.ask(
                         decided,
                         from,

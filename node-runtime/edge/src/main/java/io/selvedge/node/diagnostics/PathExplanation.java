@@ -19,9 +19,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end's account of its way to the other.
- *
- * @param problem why that end gives none; null when it does
+ * One node's explanation of its path to another node, with the state of each link that the traffic depends on.
+ * @param problem the reason why that node provided no explanation, or null if it did
  */
 record PathExplanation(String from, String to, List<Reached> links, @Nullable String problem) {
     PathExplanation {
@@ -33,7 +32,8 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
     }
 
     /**
-     * Reads what another node says; an {@link IllegalArgumentException} when that is no account.
+     * Parses the explanation that another node reported.
+     * @throws IllegalArgumentException if the reply is not a valid explanation
      */
     static PathExplanation of(String from, String to, UntrustedReply told) {
         var links =
@@ -50,7 +50,9 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
         return new PathExplanation(from, to, links, null);
     }
 
-    /** Who holds nothing of the other cannot say why; a cloud node can. */
+    /**
+     * Replaces each broken grant link with the cloud node's explanation of why the two nodes are isolated. A node that has no records of its peer cannot determine the reason itself.
+     */
     static List<PathExplanation> knowing(List<PathExplanation> ways, Optional<Reached> apart) {
         return ways.stream()
                 .map(way ->
@@ -62,10 +64,8 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
     }
 
     /**
-     * Both accounts rest on probes that are some seconds old: packets that were sent since know
-     * better.
-     *
-     * @param passes whether any was answered; empty when none could be sent
+     * Corrects both explanations with the result of a live echo test, which is more recent than the periodic probes.
+     * @param passes whether an echo request was answered, or empty if none could be sent
      */
     static List<PathExplanation> now(List<PathExplanation> ways, Optional<Boolean> passes) {
         if (passes.isEmpty()) {
@@ -89,27 +89,31 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
                         .toList();
     }
 
-    /** Where the nodes' own probes are answered, and the one pod that was asked for is silent. */
+    /**
+     * Marks the probe link as broken because the given pod does not respond, although the nodes' own probes succeed.
+     */
     PathExplanation without(IpAddress pod) {
         return with(link ->
                 link.link() == Link.PROBES
                         ? new Reached(
                                 Link.PROBES,
                                 State.BROKEN,
-                                "%s answers none, and %s does: it is that pod".formatted(pod, to),
+                                ("the pod %s does not answer pings, although its" + " node %s does: the problem is in that pod").formatted(pod, to),
                                 link.records(),
-                                "see that it runs and has this address, and that its own routes and firewall let pings pass")
+                                "check that the pod is running and has this" + " address, and that its routes and firewall allow" + " ping")
                         : link);
     }
 
-    /** While an echo is on its way, probes of before are no yes. */
+    /**
+     * Marks a healthy probe link as unknown, because earlier probes prove nothing while an echo reply is pending.
+     */
     PathExplanation unconfirmed() {
         return with(link ->
                 link.link() == Link.PROBES && link.state() == State.HOLDS
                         ? new Reached(
                                 Link.PROBES,
                                 State.UNKNOWN,
-                                "an echo has yet to come back; before: " + link.says(),
+                                "waiting for an echo reply; previous result: " + link.says(),
                                 link.records(),
                                 "")
                         : link);
@@ -119,7 +123,9 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
         return links.stream().anyMatch(link -> link.link() == Link.PATH && isBroken(link));
     }
 
-    /** What else is broken while probes are answered stops other packets than these. */
+    /**
+     * Returns whether a link is the probe link and is broken. Any other link that is broken while probes succeed affects other traffic than the probes.
+     */
     private static boolean isSilent(Reached link) {
         return link.link() == Link.PROBES && isBroken(link);
     }
@@ -137,7 +143,9 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
         return fields;
     }
 
-    /** Of the links that some end sees broken the one that explains the others; null for none. */
+    /**
+     * Returns the JSON fields of the broken link that is the root cause of the others, or null if no link is broken.
+     */
     static @Nullable Map<String, Object> broken(List<PathExplanation> ways) {
         return ways.stream()
                 .flatMap(way ->

@@ -20,19 +20,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Has the pods of one node ask those of another, by whichever node can. Thread-safe. */
+/**
+ * Runs pings from the pod network of one node to a pod of another node, delegating to the source node if it is remote. Thread-safe.
+ */
 final class Pings {
     private static final String PROBLEM = "problem";
     private static final String MILLISECONDS = "milliseconds";
 
-    /** The first answer tells, and one that got lost says nothing yet. */
+    /**
+     * The packet counts of the successive rounds of a connectivity check. One reply is conclusive, but one lost packet is not.
+     */
     private static final List<Integer> LOOKS = List.of(1, 2);
 
     private final RemoteNodeClient others;
     private final DiagnosticsService.Pods pods;
     private final NodeNameResolver meant;
 
-    /** Who asks the same meanwhile waits for these: a node answers few questions at once. */
+    /**
+     * The running connectivity checks. Identical concurrent requests share one check, because a node only handles a few queries at a time.
+     */
     private final Map<Look, CompletableFuture<Optional<Boolean>>> looking = new HashMap<>();
 
     private record Look(Subject from, IpAddress target) {}
@@ -43,7 +49,9 @@ final class Pings {
         this.meant = meant;
     }
 
-    /** By {@code ping.schema.json}. */
+    /**
+     * Runs a ping and returns the result in the format of {@code ping.schema.json}.
+     */
     Map<String, @Nullable Object> ping(Decided decided, String from, String to, int count) {
         var one = meant.node(decided, from);
         var other = meant.node(decided, to);
@@ -51,7 +59,7 @@ final class Pings {
         if (!one.equals(self) && !DiagnosticsService.isCloud(decided, self)) {
             throw new Problem(
                     403,
-                    "%s answers cloud nodes alone: ask on one"
+                    ("%s only accepts ping requests from cloud nodes: run the" + " command on a cloud node")
                             .formatted(DiagnosticsService.name(decided, one)));
         }
         var named = Explainer.address(to);
@@ -68,7 +76,9 @@ final class Pings {
         return body;
     }
 
-    /** Whether packets pass between two nodes just now; empty when nobody can look. */
+    /**
+     * Checks whether packets currently pass between two nodes. The result is empty if the check cannot be run.
+     */
     CompletableFuture<Optional<Boolean>> look(Decided decided, Subject one, Subject other) {
 
         var self = decided.plan().self();
@@ -76,7 +86,9 @@ final class Pings {
         return look(decided, from, target(decided, from, from.equals(one) ? other : one));
     }
 
-    /** Whether a pod answers one of another node; empty when nobody can look. */
+    /**
+     * Checks whether an address answers pings from the pod network of the given node. The result is empty if the check cannot be run.
+     */
     synchronized CompletableFuture<Optional<Boolean>> look(
             Decided decided, Subject from, IpAddress target) {
         looking.values().removeIf(CompletableFuture::isDone);
@@ -106,7 +118,9 @@ final class Pings {
         return Optional.of(false);
     }
 
-    /** What this node tells who has it ask. */
+    /**
+     * Sends echo requests from the local node, and returns the round-trip times or a problem as JSON fields.
+     */
     Map<String, Object> echo(Decided decided, Echo request) {
         var own = DiagnosticsService.grant(decided, decided.plan().self());
         var address = request.to();
@@ -114,7 +128,7 @@ final class Pings {
                 && cloud(decided).pods().stream().noneMatch(pods -> pods.contains(address))) {
             return Map.of(
                     PROBLEM,
-                    "%s knows nobody at %s: the two nodes share no Community"
+                    ("%s does not know a node or pod with the address %s: the two" + " nodes share no Community")
                             .formatted(own.name(), address));
         }
         try {
@@ -124,7 +138,7 @@ final class Pings {
                             : null;
             return Map.of(MILLISECONDS, pods.echo(source, address, request.count()));
         } catch (IOException failed) {
-            return Map.of(PROBLEM, own.name() + " cannot ask: " + failed.getMessage());
+            return Map.of(PROBLEM, own.name() + " failed to send the pings: " + failed.getMessage());
         }
     }
 
@@ -147,7 +161,9 @@ final class Pings {
                         .join();
     }
 
-    /** The pod that answers probes. */
+    /**
+     * Returns the address of the destination node's probe pod, or its fabric address if no probe address is usable.
+     */
     private static IpAddress target(Decided decided, Subject from, Subject to) {
         var there = DiagnosticsService.grant(decided, to);
         var here = DiagnosticsService.grant(decided, from).podCidrs();

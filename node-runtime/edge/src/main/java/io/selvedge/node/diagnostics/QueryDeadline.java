@@ -12,8 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long one question waits for what others have to add, and what had not come by then. Owned by
- * one thread.
+ * The deadline of one diagnostic query for responses from other nodes. Also records which responses missed the deadline. Not thread-safe.
  */
 final class QueryDeadline {
     private final long begun = System.nanoTime();
@@ -31,7 +30,9 @@ final class QueryDeadline {
         return Math.max(0, nanos - (System.nanoTime() - begun));
     }
 
-    /** Empty when it comes too late; it goes on then, and is {@link #awaited} by that name. */
+    /**
+     * Waits for a response until the deadline. If it is late, returns empty and lists its name in {@link #awaited}; the request itself is not cancelled.
+     */
     <T> Optional<T> await(String name, CompletionStage<T> answer) {
         var coming = answer.thenApply(Optional::of).toCompletableFuture();
         long left = nanosLeft();
@@ -46,7 +47,9 @@ final class QueryDeadline {
         return came;
     }
 
-    /** Whether it got one of the places in time. */
+    /**
+     * Acquires a permit, and returns whether it was acquired before the deadline.
+     */
     boolean acquire(Semaphore places) {
         try {
             return nanosLeft() > 0 && places.tryAcquire(nanosLeft(), TimeUnit.NANOSECONDS);

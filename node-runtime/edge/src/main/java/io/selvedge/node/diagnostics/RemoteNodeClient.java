@@ -17,17 +17,22 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 
-/** Asks nodes one or all, and has a word for those that do not answer. Thread-safe. */
+/**
+ * Sends diagnostic queries to one node or to all nodes, and explains why a node did not respond. Thread-safe.
+ */
 record RemoteNodeClient(StatusRegistry board, Others way) {
-    /** Artery connects anew within a second. */
+    /**
+     * The base timeout for a query. It allows for Akka's Artery transport to reconnect, which takes up to a second.
+     */
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-    /** Nodes that are asked side by side. */
+    /**
+     * The maximum number of nodes that are queried concurrently.
+     */
     private static final int WINDOW = 64;
 
     /**
-     * Waits for what is asked about all nodes, and gives what came; an edge has none to tell of but
-     * itself.
+     * Queries all nodes and returns the responses that arrive before the deadline. On an edge node, only the local node is queried.
      */
     <T> List<T> each(
             Decided decided, QueryDeadline glance, Function<Subject, CompletionStage<T>> question) {
@@ -36,7 +41,7 @@ record RemoteNodeClient(StatusRegistry board, Others way) {
                 DiagnosticsService.isCloud(decided, self)
                         ? List.copyOf(decided.view().grants().keySet())
                         : List.of(self);
-        // Who is silent holds one place for as long as that takes, and nobody else up.
+        // An unresponsive node occupies one permit until it times out, and delays no other node.
         var places = new Semaphore(WINDOW);
         var answers = new LinkedHashMap<Subject, CompletionStage<T>>();
         for (var node : all) {
@@ -55,7 +60,7 @@ record RemoteNodeClient(StatusRegistry board, Others way) {
     }
 
     /**
-     * Paths lag behind a plan with many new peers; each that is asked in vain is dialled for long.
+     * Returns whether no tunnel to a node is up. The paths lag behind a plan with many new peers, and querying an unreachable node would make Akka retry the connection for a long time.
      */
     private boolean lacksTunnel(Decided decided, Subject node) {
         var paths = board.paths().peers();
@@ -66,9 +71,8 @@ record RemoteNodeClient(StatusRegistry board, Others way) {
     }
 
     /**
-     * Asks one.
-     *
-     * @param silent makes an answer of why there is none
+     * Queries one node.
+     * @param silent converts the reason for a missing response into a result
      */
     <T> CompletionStage<T> ask(
             Decided decided,
@@ -79,7 +83,7 @@ record RemoteNodeClient(StatusRegistry board, Others way) {
         var grant = DiagnosticsService.grant(decided, node);
         if (lacksTunnel(decided, node)) {
             return CompletableFuture.completedStage(
-                    silent.apply("cannot be asked: no tunnel leads there from here"));
+                    silent.apply("cannot be queried: no tunnel to it is up"));
         }
         var health = board.tunnels().health().get(grant.name());
         boolean carries = health != null && health.health() == Health.CARRIES;
@@ -93,9 +97,9 @@ record RemoteNodeClient(StatusRegistry board, Others way) {
                 .exceptionally(why ->
                         silent.apply(
                                 why.getCause() instanceof IllegalStateException unasked
-                                        ? "cannot be asked: " + unasked.getMessage()
+                                        ? "cannot be queried: " + unasked.getMessage()
                                         : carries
-                                                ? "does not answer, though its pods did when last probed: it is busy, was cut off just now, or its JVM does not run"
-                                                : "does not answer: it is off, busy, or cut off from here"));
+                                                ? "is not responding, although its pods answered the" + " last probe: it is overloaded, has just lost its" + " connection, or its agent is not running"
+                                                : "is not responding: it is powered off, overloaded" + " or unreachable from this node"));
     }
 }

@@ -29,9 +29,13 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A node's account of where its connections to a service go, by {@code service.schema.json}. */
+/**
+ * Explains to which endpoints a node sends the connections to a service, in the format of {@code service.schema.json}.
+ */
 final class ServiceDiagnostics {
-    /** An answer has to fit; the chosen ones come first. */
+    /**
+     * The maximum number of endpoints in a response, which bounds its size. The selected endpoints are listed first.
+     */
     private static final int ENDPOINTS_MAX = 100;
 
     private final View view;
@@ -44,8 +48,8 @@ final class ServiceDiagnostics {
     }
 
     /**
-     * The {@code namespace/name} that somebody means; a {@link DiagnosticsService.Problem} says who
-     * else may be.
+     * Returns the {@code namespace/name} of the service that a user refers to.
+     * @throws DiagnosticsService.Problem if the name is unknown or ambiguous; the message suggests alternatives
      */
     static String meant(Services services, String text) {
         var named =
@@ -59,7 +63,7 @@ final class ServiceDiagnostics {
         if (!named.isEmpty()) {
             throw new DiagnosticsService.Problem(
                     400,
-                    "several namespaces have a service %s: name one, as %s"
+                    ("service %s exists in several namespaces: specify the" + " namespace, as in %s")
                             .formatted(text, named.getFirst()));
         }
         var near =
@@ -72,17 +76,16 @@ final class ServiceDiagnostics {
                                 .toList());
         throw new DiagnosticsService.Problem(
                 404,
-                "this node knows no service '%s'%s"
+                "service '%s' not found on this node%s"
                         .formatted(
                                 text,
                                 near.isEmpty()
-                                        ? ": see 'selvedge status'"
+                                        ? ": run 'selvedge status' to check the node"
                                         : "; " + DidYouMean.question(near)));
     }
 
     /**
-     * The node of a pod that belongs to some service, by its name or {@code namespace/name}; null
-     * for none.
+     * Returns the node of a pod that backs a service, given the pod's name or {@code namespace/name}. Returns null if there is no such pod.
      */
     static @Nullable Subject nodeOf(Services services, String pod) {
         return services.names()
@@ -115,10 +118,10 @@ final class ServiceDiagnostics {
         }
         var ports = new ArrayList<Map<String, Object>>();
         if (believed == null) {
-            notes.add("it has yet to hear of this service");
+            notes.add("the node has not received this service yet");
         } else if (planner == null) {
             notes.add(
-                    "it has no rules for services: its pods are another CNI's, and a kube-proxy serves them");
+                    "the node has no service rules: another CNI plugin manages its" + " pods, and kube-proxy handles their services");
         } else {
             var account =
                     new ServiceDiagnostics(
@@ -130,8 +133,8 @@ final class ServiceDiagnostics {
             if (ports.isEmpty()) {
                 notes.add(
                         believed.spec().clusterIps().isEmpty()
-                                ? "it is headless: it has names, and no address to translate"
-                                : "its addresses are of a family that this node's pods lack");
+                                ? "the service is headless: it has DNS records, but" + " no cluster IP to translate"
+                                : "the service's addresses are of an IP family that" + " this node's pods do not have");
             }
         }
         var fields = new LinkedHashMap<String, @Nullable Object>();
@@ -146,18 +149,20 @@ final class ServiceDiagnostics {
         var notes = new ArrayList<String>();
         if (planner.isWithheld(port)) {
             notes.add(
-                    "nodePort %d is not served, since the node itself needs that port: take one from 30000 to 32767"
+                    ("nodePort %d is not served because the node itself needs that" + " port: use a port from 30000 to 32767")
                             .formatted(port.nodePort()));
         }
         if (planner.isUnmatched(port)) {
             notes.add(
-                    "no EndpointSlice has a port named '%s': name it as the Service does"
+                    ("no EndpointSlice has a port named '%s': use the same port name" + " as in the Service")
                             .formatted(port.name()));
         }
         return notes;
     }
 
-    /** The same fields of what another node says. */
+    /**
+     * Copies the fields of a service explanation from another node's reply, in sanitized form.
+     */
     static Map<String, @Nullable Object> of(UntrustedReply told) {
         var fields =
                 new LinkedHashMap<String, @Nullable Object>(told.textsOf("version", "podSource"));
@@ -201,7 +206,7 @@ final class ServiceDiagnostics {
                                     .formatted(
                                             entry.port(),
                                             entry.protocol(),
-                                            entry.address().isV6() ? " of IPv6" : "",
+                                            entry.address().isV6() ? " (IPv6)" : "",
                                             entry.kind() == Frontend.Kind.NODE_PORT
                                                     ? ""
                                                     : " from outside");
@@ -230,7 +235,7 @@ final class ServiceDiagnostics {
         fields.put(
                 "why",
                 none && judged.verdict() == EndpointSelector.Verdict.NOT_NEAREST
-                        ? "it lies beyond the last step of selvedge.io/nearest"
+                        ? "outside the widest scope that selvedge.io/nearest allows"
                         : why(judged));
         fields.put("since", since(judged));
         return fields;
@@ -243,42 +248,46 @@ final class ServiceDiagnostics {
             case CHOSEN ->
                     switch (judged.way()) {
                                 case HERE -> "on this node";
-                                case TUNNEL -> "by a tunnel, within %d ms".formatted(millis);
+                                case TUNNEL -> "through a tunnel, round trip up to %d ms".formatted(millis);
                                 case UNDERLAY, NONE -> "outside the fabric, unencrypted";
                             }
                             + (judged.candidate().pod().traits().condition()
                                             == ServiceSpec.Condition.DRAINING
-                                    ? "; it is ending, and none that is ready may answer"
+                                    ? "; the pod is terminating, but no ready endpoint is usable"
                                     : claimed
-                                            ? "; its node says that it is ready, and the API does not yet"
+                                            ? "; ready according to its node, but not yet" + " according to the Kubernetes API"
                                             : "");
             case FAR ->
-                    "a round trip takes up to %d ms, and to others less than half of it"
+                    ("the round trip takes up to %d ms, more than twice as long as" + " to other endpoints")
                             .formatted(millis);
             default -> against(judged.verdict(), judged.candidate());
         };
     }
 
-    /** What speaks against an endpoint. */
+    /**
+     * Returns the reason why an endpoint was not selected.
+     */
     static String against(EndpointSelector.Verdict verdict, Candidate candidate) {
         return switch (verdict) {
             case CHOSEN -> "nothing";
-            case GONE -> "its node runs no such pod at this address; the API does not know yet";
+            case GONE -> "its node no longer runs this pod at this address; the Kubernetes API" + " is not up to date yet";
             case UNREADY ->
                     candidate.claim() != null
-                            ? "its node says that it is not ready"
-                            : "the API says that it is not ready";
-            case OUT_OF_REACH -> "its node shares no Community with this one";
-            case NOT_LOCAL -> "the traffic policy is Local";
-            case DEAD -> "no packet passes to its node: see 'selvedge why-not'";
-            case DRAINING -> "it is ending";
-            case UNENCRYPTED -> "it lies outside the fabric, and others do not";
-            case SHAKY -> "the way to its node loses packets, or has only just come back";
-            case FAR, NOT_NEAREST -> "it is not among the nearest";
+                            ? "not ready according to its node"
+                            : "not ready according to the Kubernetes API";
+            case OUT_OF_REACH -> "its node shares no Community with this node";
+            case NOT_LOCAL -> "on another node, and the traffic policy is Local";
+            case DEAD -> "its node is unreachable: run 'selvedge why-not' for details";
+            case DRAINING -> "the pod is terminating";
+            case UNENCRYPTED -> "outside the fabric, and endpoints inside the fabric are available";
+            case SHAKY -> "the path to its node is losing packets or has only just recovered";
+            case FAR, NOT_NEAREST -> "not among the nearest endpoints";
         };
     }
 
-    /** Empty where it is the API's word, whose times the audit has. */
+    /**
+     * Returns the time since which an endpoint's verdict has applied. Returns an empty string if the verdict is based on the Kubernetes API, whose change times are in the audit log.
+     */
     private static String since(Judged judged) {
         var claim = judged.candidate().claim();
         boolean ofLink =

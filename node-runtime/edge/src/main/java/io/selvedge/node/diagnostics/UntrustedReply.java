@@ -12,20 +12,27 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What another node told, which may be hostile: texts are bounded, and steer no terminal. */
+/**
+ * A JSON reply from another node, which may be malicious. The accessors truncate strings and replace control characters, so that a reply cannot inject terminal escape sequences.
+ */
 record UntrustedReply(Map<?, ?> fields) {
-    /** Above what any node of ours says in one field. */
+    /**
+     * The maximum length of a string field, which exceeds anything that a well-behaved node sends.
+     */
     private static final int TEXT_MAX = 4_000;
 
-    /** An {@link IllegalArgumentException} when it is no object. */
+    /**
+     * Parses a reply.
+     * @throws IllegalArgumentException if the text is not a JSON object
+     */
     static UntrustedReply parse(String json) {
         try {
             if (JSON.std.anyFrom(json) instanceof Map<?, ?> fields) {
                 return new UntrustedReply(fields);
             }
-            throw new IllegalArgumentException("another node told no object");
+            throw new IllegalArgumentException("the reply from the other node is not a JSON object");
         } catch (IOException senseless) {
-            throw new IllegalArgumentException("another node told no object", senseless);
+            throw new IllegalArgumentException("the reply from the other node is not a JSON object", senseless);
         }
     }
 
@@ -33,7 +40,9 @@ record UntrustedReply(Map<?, ?> fields) {
         return clean(fields.get(name));
     }
 
-    /** These fields, in this order. */
+    /**
+     * Returns the given fields as sanitized strings, in the given order.
+     */
     Map<String, Object> textsOf(String... names) {
         var texts = new LinkedHashMap<String, Object>();
         Stream.of(names).forEach(name -> texts.put(name, text(name)));
@@ -52,7 +61,9 @@ record UntrustedReply(Map<?, ?> fields) {
         return fields.get(name) instanceof Number number ? Math.max(0, number.longValue()) : null;
     }
 
-    /** Null when it is no number. */
+    /**
+     * Returns a field as a floating-point number, or null if it is not a number.
+     */
     @Nullable Double real(String name) {
         return fields.get(name) instanceof Number number ? number.doubleValue() : null;
     }

@@ -28,11 +28,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a node's name server from the moment at which it has somewhere to listen. Thread-safe;
- * nobody waits for it.
+ * Starts a node's DNS server as soon as there is an address to listen on, and updates the server when services or the plan change. Thread-safe. The server starts in the background, so callers do not wait for it.
  */
 public final class DnsController implements AutoCloseable {
-    /** The name of its faults. */
+    /**
+     * The component name under which DNS faults are reported.
+     */
     public static final String PART = "dns";
 
     private final NameSettings settings;
@@ -44,7 +45,8 @@ public final class DnsController implements AutoCloseable {
     private boolean closed;
 
     /**
-     * @param folder where Netty may unpack its library for a moment
+     * Creates a controller whose server has not started yet.
+     * @param folder a directory in which Netty may temporarily unpack its native library
      */
     public DnsController(NameSettings settings, Path folder, StatusRegistry board) {
         this.settings = settings;
@@ -53,7 +55,9 @@ public final class DnsController implements AutoCloseable {
         board.leave(settings.enabled() ? new DnsServerState.Starting() : new DnsServerState.Off());
     }
 
-    /** What names are made of from now on. */
+    /**
+     * Updates the services, view and plan from which DNS responses are built, and starts the server if necessary.
+     */
     public synchronized void keep(ServiceFacts now) {
         if (!settings.enabled() || closed || (facts != null && facts.areSame(now))) {
             return;
@@ -90,7 +94,7 @@ public final class DnsController implements AutoCloseable {
     }
 
     private synchronized void retry(RuntimeException failed) {
-        board.faults().say(PART, "the name server does not start: " + failed);
+        board.faults().say(PART, "failed to start the DNS server: " + failed);
         facts = null;
         begun = false;
     }
@@ -144,7 +148,7 @@ public final class DnsController implements AutoCloseable {
                 board.faults(),
                 condition.closed().entrySet().stream()
                         .map(door ->
-                                "nobody can ask for names at %s (%s): free that port, or set selvedge.node.dns.%s"
+                                ("the DNS server cannot listen on %s (%s): free that" + " port, or set selvedge.node.dns.%s")
                                         .formatted(
                                                 NameServers.text(door.getKey().address()),
                                                 door.getValue(),
@@ -156,7 +160,7 @@ public final class DnsController implements AutoCloseable {
                 condition.upstreams().entrySet().stream()
                         .filter(each -> each.getValue() == Upstreams.State.LOOPS)
                         .map(each ->
-                                "the upstream %s sends queries back to this node: name another in selvedge.node.dns.forwards"
+                                ("the upstream DNS server %s forwards queries back" + " to this node: configure a different upstream in" + " selvedge.node.dns.forwards")
                                         .formatted(NameServers.text(each.getKey()))));
     }
 

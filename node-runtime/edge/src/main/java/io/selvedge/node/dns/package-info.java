@@ -2,8 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * The shell of the name server: {@link io.selvedge.node.dns.DnsController} says where it listens,
- * and tells the node how it fares.
+ * Runs the DNS server inside the node agent. {@link io.selvedge.node.dns.DnsController} determines the listen addresses and publishes the server's status.
  */
 @NullMarked
 package io.selvedge.node.dns;

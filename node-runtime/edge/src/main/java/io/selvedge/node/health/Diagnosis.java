@@ -40,12 +40,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the first thing that stops packets to peers, in the order of their way, for all of them at
- * once. Takes up to three seconds, for it sends some and follows them.
+ * Diagnoses why peers are unreachable by finding the first point on each path that stops packets. Handles several peers at once and blocks for up to three seconds while it sends and traces test packets.
  */
 final class Diagnosis {
 
-    /** Of a batch of commands, those that failed. */
+    /**
+     * Matches the line number of each failed command in the error output of {@code ip -batch}.
+     */
     private static final Pattern FAILED = Pattern.compile("Command failed -:(\\d+)");
 
     private static final List<String> CONNTRACK =
@@ -59,15 +60,16 @@ final class Diagnosis {
     private final PacketTrace trace;
     private final Function<Consumer<IkeProbe>, IkeProber> knockers;
 
-    /** Sends packets until they are on their way, or were in vain. */
+    /**
+     * Sends test packets, and blocks until they have been sent or have timed out.
+     */
     @FunctionalInterface
     private interface Sending {
         void send() throws IOException;
     }
 
     /**
-     * What was seen of all, by which devices tunnels are entered, and what drops pods' neighbour
-     * discovery.
+     * The evidence collected for all peers in one diagnosis: packet traces, tunnel devices, any rule that drops the pods' neighbour discovery, and the state of the peers' IKE endpoints.
      */
     private record Evidence(
             Trails trails,
@@ -78,13 +80,11 @@ final class Diagnosis {
             Set<IkeProbe> open) {}
 
     /**
-     * A silence, and what is said of it.
-     *
-     * @param here whose packets are meant, as a firewall names them
-     * @param there to whom they go
-     * @param doors where the IKE daemon at the tunnel's other end is asked; none where that end
-     *     asks
-     * @param ports that have to answer there
+     * An unreachable peer, with the details that its fault message needs.
+     * @param localCidr the source of the affected packets, as written in a firewall rule
+     * @param remoteCidr the destination of the affected packets
+     * @param ikeAddresses the addresses of the IKE daemon at the other end of the tunnel; empty if the other end initiates
+     * @param ports the UDP ports on which that daemon must respond
      */
     private record Case(
             UnreachablePeer silence,
@@ -100,14 +100,18 @@ final class Diagnosis {
             return silence.kind();
         }
 
-        /** Whether its tunnel is for control alone, and another CNI is to carry the probes. */
+        /**
+         * Returns whether the tunnel is only for control traffic, so that the cloud's own CNI must deliver the probes.
+         */
         boolean isWithinCloud() {
             return silence.peer().daemon() == Daemon.RELAY
                     && silence.peer().routes().stream()
                             .noneMatch(route -> route.to().contains(way().target()));
         }
 
-        /** Whether packets can be sent that show where they end; else a tunnel is missing. */
+        /**
+         * Returns whether test packets can be traced to find where they are dropped. Returns false if the problem is a missing tunnel.
+         */
         boolean isOfPackets() {
             return switch (kind()) {
                 case TUNNEL, SHORTCUT -> false;
@@ -115,7 +119,9 @@ final class Diagnosis {
             };
         }
 
-        /** In words of the pods' ranges, for a firewall is to accept all of them. */
+        /**
+         * Creates a case that names the pod CIDRs where possible, so that a suggested firewall rule covers all pods.
+         */
         static Case of(UnreachablePeer silence, Plan plan) {
             var from = silence.way().from().source();
             var to = silence.way().target();
@@ -136,7 +142,9 @@ final class Diagnosis {
             return new Case(silence, from.toString(), to.toString(), doors, ports);
         }
 
-        /** Where the peer's tunnel ends, or else the relay's. */
+        /**
+         * Returns the connection to the peer, or the connections to the relays if no direct tunnel is planned.
+         */
         private static List<Connection> ends(PeerPlan peer, Plan plan) {
             var own = peer.overUdp();
             return own != null
@@ -154,14 +162,19 @@ final class Diagnosis {
         }
     }
 
-    /** Has {@code knockers} make one that tells who answers, for each search. */
+    /**
+     * Creates a diagnoser.
+     * @param ikeProbers creates an IKE prober for each diagnosis, given a listener for the replies
+     */
     Diagnosis(Commands host, Function<Consumer<IkeProbe>, IkeProber> knockers) {
         this.host = host;
         this.trace = new PacketTrace(host);
         this.knockers = knockers;
     }
 
-    /** Why each of these is silent, by {@link UnreachablePeer#key}, where anything shows it. */
+    /**
+     * Returns the fault of each unreachable peer, by {@link UnreachablePeer#key}. Peers for which no cause was found are omitted.
+     */
     Map<String, Fault> of(List<UnreachablePeer> silences, Plan plan) throws IOException {
         var cases = silences.stream().map(each -> Case.of(each, plan)).toList();
         var tunnels = new TreeSet<String>(IkeWorker.areIn(plan) ? IkeWorker.DEVICES : List.of());
@@ -250,7 +263,7 @@ final class Diagnosis {
                     try {
                         sending.send();
                     } catch (IOException unsent) {
-                        // Then none is seen, which is told.
+                        // The trace then shows no packet, which is reported as a fault.
                     }
                 });
     }
@@ -265,7 +278,7 @@ final class Diagnosis {
         if (silent.kind() == Kind.ANSWERS && way.target().isV6() && discovery != null) {
             return new Fault(
                     Step.FIREWALL,
-                    "neighbour discovery of pods is dropped here by %s: to let it pass: nft insert rule %s %s icmpv6 type '{ nd-neighbor-solicit, nd-neighbor-advert }' accept"
+                    ("IPv6 neighbour discovery of pods is dropped on this host by" + " %s; to allow it, run: nft insert rule %s %s icmpv6 type '{" + " nd-neighbor-solicit, nd-neighbor-advert }' accept")
                             .formatted(discovery, discovery.table(), discovery.chain()));
         }
         if (silent.isOfPackets()) {
@@ -274,28 +287,29 @@ final class Diagnosis {
             if (!out.seen()) {
                 return new Fault(
                         Step.NODE,
-                        "no probe leaves %s: '%s' says why"
+                        "failed to send probes from %s; run '%s' to see why"
                                 .formatted(way.from().source(), leaving(way)));
             }
             if (out.device() != null && out.dropped() == null && silent.isWithinCloud()) {
                 return new Fault(
                         Step.BEYOND,
-                        "packets to it leave by %s, as the cloud's own CNI routes them, and none comes back: see that its machine runs, and that CNI on both"
+                        ("the cloud's own CNI routes packets to the peer through %s," + " but no reply arrives; check that the peer's host is up" + " and that the CNI works on both hosts")
                                 .formatted(out.device()));
             }
             if (out.device() != null && !seen.tunnels().contains(out.device())) {
                 return new Fault(
                         Step.ROUTE,
-                        "packets to it go to %s and not into a tunnel: 'ip rule' and 'ip route get %s' say by what, and it is not of this node"
+                        ("packets to the peer are routed to %s instead of a tunnel," + " by a route or rule that Selvedge does not manage; run 'ip" + " rule' and 'ip route get %s' to find it")
                                 .formatted(out.device(), way.target()));
             }
             if (!out.left() || out.dropped() != null) {
-                return here(out, "to it", there, silent.here(), silent.there());
+                return here(out, "to the peer", there, silent.here(), silent.there());
             }
             var back = seen.trails().of(there.back());
-            // What arrives whole is others' packets: the peer's own probes, or its refusals.
+            // Inbound packets that are delivered are not replies, but the peer's own probes or
+            // rejections.
             if (back.seen() && (!back.left() || back.dropped() != null)) {
-                return here(back, "from it", there.back(), silent.there(), silent.here());
+                return here(back, "from the peer", there.back(), silent.there(), silent.here());
             }
         }
         return outside(silent, seen);
@@ -304,26 +318,29 @@ final class Diagnosis {
     static Fault alone(Kind lost) {
         return new Fault(
                 Step.BEYOND,
-                "pings are answered and %s is not: selvedge doctor on the peer's machine, and its firewall, may tell why"
+                ("the peer responds to ping but not to %s; check the firewall and" + " run selvedge doctor on the peer's host")
                         .formatted(lost));
     }
 
     static Fault detour(String why) {
-        return new Fault(Step.DETOUR, "a direct path is planned, and does not stand: " + why);
+        return new Fault(Step.DETOUR, "traffic uses the relay because the planned direct path is not established: " + why);
     }
 
-    /** What may stop the tunnel's own packets, beginning on this machine. */
+    /**
+     * Returns the fault that stops the tunnel's own IKE and ESP packets, checking this host first. Returns null if there is no evidence.
+     */
     private static @Nullable Fault outside(Case silent, Evidence seen) {
         if (silent.kind() != Kind.TCP && silent.kind() != Kind.UDP) {
             for (var dropped : seen.trails().droppedIke().entrySet()) {
                 var ends = dropped.getKey();
-                // Who comes by himself comes from anywhere, as do those who only scan.
+                // A peer that initiates can connect from any address, so it cannot be distinguished
+                // from a port scanner.
                 if (silent.doors().isEmpty()
                         || silent.doors().contains(ends.to())
                         || silent.doors().contains(ends.from())) {
                     return new Fault(
                             Step.FIREWALL,
-                            "IKE from %s to %s is dropped here by %s: if that is the peer, insert a rule there that accepts %s, both ways"
+                            ("IKE packets from %s to %s are dropped on this host by" + " %s; if this is the peer's traffic, add a rule to that" + " chain that accepts %s in both directions")
                                     .formatted(
                                             ends.from(),
                                             ends.to(),
@@ -331,36 +348,35 @@ final class Diagnosis {
                                             silent.udp()));
                 }
             }
-            // Who comes by himself comes by the same uplink.
+            // A peer that initiates uses the same local uplink as the other tunnels.
             Collection<IpAddress> ends = silent.doors().isEmpty() ? seen.doors() : silent.doors();
             if (!ends.isEmpty() && seen.unroutable().containsAll(ends)) {
                 return new Fault(
                         Step.ROUTE,
-                        "this host has no way to %s, where tunnels end: give its uplink an address and a default route"
+                        ("this host has no route to the tunnel endpoint %s;" + " configure an address and a default route on its uplink")
                                 .formatted(ends.iterator().next()));
             }
         }
         return switch (silent.kind()) {
-            case TUNNEL -> new Fault(Step.TUNNEL, "no tunnel stands: " + doors(silent, seen));
-            // Who waits for the peer, and drops nothing of it, has seen nothing.
+            case TUNNEL -> new Fault(Step.TUNNEL, "no tunnel is established: " + describeIkeStatus(silent, seen));
+            // A responder that drops none of the peer's packets has no evidence of the cause.
             case SHORTCUT ->
                     silent.doors().isEmpty() ? null : new Fault(Step.TUNNEL, closed(silent, seen));
             case ANSWERS ->
                     new Fault(
                             Step.BEYOND,
-                            "packets leave by the tunnel and none comes back: "
-                                    + (silent.doors().isEmpty()
-                                            ? "on the peer's machine, selvedge doctor may tell why"
-                                            : doors(silent, seen)));
+                            "packets leave through the tunnel but no reply arrives: " + (silent.doors().isEmpty() ? "run selvedge doctor on the peer's host" : describeIkeStatus(silent, seen)));
             case TCP, UDP -> alone(silent.kind());
         };
     }
 
-    /** The peer runs, for the relay's tunnel carries. */
+    /**
+     * Describes why a direct tunnel cannot be established. The peer is known to be running, because it responds through the relay.
+     */
     private static String closed(Case silent, Evidence seen) {
         return silent.ports().stream().anyMatch(port -> isOpen(silent, seen, port))
-                ? doors(silent, seen)
-                : "nothing answers at %s: let %s pass, in the peer's firewall and between the two"
+                ? describeIkeStatus(silent, seen)
+                : ("no response from %s; allow %s in the peer's firewall and in the" + " network between the two nodes")
                         .formatted(listed(silent.doors()), silent.udp());
     }
 
@@ -368,25 +384,25 @@ final class Diagnosis {
         return doors.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    private static String doors(Case silent, Evidence seen) {
+    private static String describeIkeStatus(Case silent, Evidence seen) {
         if (silent.doors().isEmpty()) {
-            return "nothing has come from the peer: it is off, or its way to here is cut";
+            return "no packets have arrived from the peer; it is down or cannot reach this host";
         }
         var asked = listed(silent.doors());
         boolean plain = isOpen(silent, seen, silent.ports().getFirst());
         boolean behindNat = isOpen(silent, seen, silent.ports().getLast());
         if (plain && behindNat) {
-            return "IKE is answered at %s, so selvedge doctor on the peer's machine may tell why"
+            return "the IKE daemon at %s responds; run selvedge doctor on the peer's host"
                     .formatted(asked);
         }
         return plain || behindNat
-                ? "UDP %d is answered at %s, and %d is not: let both pass"
+                ? "UDP port %d at %s responds but port %d does not; allow both ports"
                         .formatted(
                                 plain ? Connection.IKE_PORT : Connection.NAT_PORT,
                                 asked,
                                 plain ? Connection.NAT_PORT : Connection.IKE_PORT)
-                : "nothing answers at %s: the peer is off, or %s %s not pass"
-                        .formatted(asked, silent.udp(), silent.ports().size() == 1 ? "does" : "do");
+                : "no response from %s; the peer is down, or %s %s blocked"
+                        .formatted(asked, silent.udp(), silent.ports().size() == 1 ? "is" : "are");
     }
 
     private static boolean isOpen(Case silent, Evidence seen, int port) {
@@ -399,7 +415,7 @@ final class Diagnosis {
         if (trail.dropped() != null) {
             return new Fault(
                     Step.FIREWALL,
-                    "packets %s are dropped here by %s: to let them pass, both ways: %s"
+                    ("packets %s are dropped on this host by %s; to allow them in" + " both directions, run: %s")
                             .formatted(
                                     direction,
                                     trail.dropped(),
@@ -409,30 +425,34 @@ final class Diagnosis {
         if (connections != null) {
             return new Fault(
                     Step.NODE,
-                    "the kernel here follows %s connections, and drops new ones: raise net.netfilter.nf_conntrack_max"
+                    ("the conntrack table on this host is full (%s entries), so new" + " connections are dropped; increase" + " net.netfilter.nf_conntrack_max")
                             .formatted(connections));
         }
         var legacy = trail.forwarded() ? legacyTables(flow.from().isV6()) : "";
         if (!legacy.isEmpty()) {
             return new Fault(
                     Step.FIREWALL,
-                    "packets %s are dropped here by iptables-legacy (tables %s): insert a rule there that accepts %s to %s"
+                    ("packets %s are dropped on this host by iptables-legacy (tables" + " %s); add an iptables-legacy rule that accepts traffic from %s" + " to %s")
                             .formatted(direction, legacy, sender, receiver));
         }
         return new Fault(
                 Step.ROUTE,
-                "the kernel here forwards no packet %s: 'ip rule', '%s', 'ip xfrm policy' and the sysctls forwarding and rp_filter of its devices say why"
+                ("this host does not forward packets %s; check 'ip rule', '%s', 'ip" + " xfrm policy' and the forwarding and rp_filter sysctls of its" + " interfaces")
                         .formatted(direction, flow.routeGet(trail.entry())));
     }
 
-    /** The command that tells why, where the probe is. */
+    /**
+     * Returns the command line that shows the route of a probe in the network namespace from which the probe is sent.
+     */
     private static String leaving(ProbeTarget way) {
         var line = new ArrayList<>(way.from().commands().prefix());
         line.add(way.there().routeGet(null));
         return String.join(" ", line);
     }
 
-    /** How many of how many connections are followed; null where there is room for more. */
+    /**
+     * Returns the conntrack usage as "count of maximum" if the table is at least 90% full, otherwise null.
+     */
     static @Nullable String fullTable(String sysctls) {
         var values = sysctls.lines().map(String::strip).map(Long::valueOf).toList();
         return values.size() == 2 && values.getFirst() >= values.getLast() * 9 / 10
@@ -440,14 +460,18 @@ final class Diagnosis {
                 : null;
     }
 
-    /** The tables that the tracing of nftables does not see; empty if there are none. */
+    /**
+     * Returns the names of the iptables-legacy tables, which nftables tracing cannot see, or an empty string if there are none.
+     */
     private String legacyTables(boolean v6) throws IOException {
         var names = "/proc/net/%s_tables_names".formatted(v6 ? "ip6" : "ip");
         var listed = host.attempt(Map.of(), "", List.of("cat", names)).stdout();
         return String.join(", ", listed.strip().split("\\s+", -1));
     }
 
-    /** Those to which this machine has no route. */
+    /**
+     * Returns the given addresses to which this host has no route.
+     */
     private Set<IpAddress> unroutable(Set<IpAddress> addresses) throws IOException {
         var asked = List.copyOf(addresses);
         var lines = asked.stream().map(each -> "route get " + each + "\n");

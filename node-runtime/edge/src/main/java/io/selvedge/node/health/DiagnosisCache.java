@@ -13,23 +13,29 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why peers are silent, as far as it was found, and when it is to be searched again: seldom where
- * nothing changes. Owned by one thread, which says in each round who is silent; times are
- * milliseconds of a clock that never jumps.
+ * Caches the diagnosed fault of each unreachable peer and schedules repeated diagnoses with exponential backoff. The owning thread reports the unreachable peers in every round. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class DiagnosisCache {
-    /** Soon after the first time, which may have come before what shows the reason. */
+    /**
+     * The initial delay before a diagnosis is repeated. It is short because the first diagnosis may have run before the cause was visible.
+     */
     static final long AGAIN_MILLIS = 5_000;
 
     static final long AGAIN_MILLIS_MAX = 160_000;
 
-    /** More at once would be a flood of their own. */
+    /**
+     * The maximum number of peers per diagnosis, which prevents a flood of test packets.
+     */
     static final int AT_ONCE = 32;
 
-    /** A tunnel that never stood may take as long: until then, that it begins is its reason. */
+    /**
+     * The time that a new tunnel gets to become established before it is diagnosed.
+     */
     static final long BEGINS_MILLIS = 15_000;
 
-    /** A direct path is left for less than that when one of its ends starts anew. */
+    /**
+     * The time for which a peer must use the relay before its direct path is diagnosed. A restart of either end causes a shorter relay fallback.
+     */
     static final long DETOUR_MILLIS = 30_000;
 
     private static final long NEVER = Long.MIN_VALUE / 2;
@@ -38,21 +44,27 @@ final class DiagnosisCache {
     private final SortedMap<String, UnreachablePeer> silent = new TreeMap<>();
     private final Map<String, Long> since = new HashMap<>();
 
-    /** What was found, how often it was searched, and when last. */
+    /**
+     * The diagnosed fault of a peer, the number of diagnoses so far, and the start time of the last diagnosis.
+     */
     private record Finding(UnreachablePeer.Kind kind, @Nullable Fault fault, int times, long at) {
         long due() {
             return at + Backoff.delayAfter(AGAIN_MILLIS, times - 1, AGAIN_MILLIS_MAX);
         }
     }
 
-    /** Notes that a peer is silent in this round; why, once that was found. */
+    /**
+     * Records that a peer is unreachable in this round, and returns its fault, or null if none has been found yet.
+     */
     @Nullable Fault of(UnreachablePeer silence) {
         silent.merge(silence.key(), silence, (one, other) -> one.fell() ? one : other);
         var known = known(silence);
         return known == null ? null : known.fault();
     }
 
-    /** Whether the first search is yet to end: one that began again was in vain. */
+    /**
+     * Returns whether the first diagnosis of the peer is still pending. The start of a second diagnosis implies that the first found nothing.
+     */
     boolean isSought(UnreachablePeer silence) {
         var known = known(silence);
         return known == null || (known.fault() == null && known.times() == 1);
@@ -63,7 +75,9 @@ final class DiagnosisCache {
         return known == null || known.kind() != silence.kind() ? null : known;
     }
 
-    /** Ends a round: who was not silent in it is forgotten. Those to search for now. */
+    /**
+     * Finishes a round, discards the peers that were not reported as unreachable in it, and returns the peers to diagnose now.
+     */
     List<UnreachablePeer> endRound(long now) {
         findings.keySet().retainAll(silent.keySet());
         since.keySet().retainAll(silent.keySet());
@@ -93,7 +107,9 @@ final class DiagnosisCache {
         return known == null ? NEVER : known.due();
     }
 
-    /** Notes that a search begins, which may bring nothing. */
+    /**
+     * Records the start of a diagnosis, which may not find a fault.
+     */
     void searching(List<UnreachablePeer> silences, long now) {
         for (var silence : silences) {
             var known = known(silence);
@@ -103,7 +119,9 @@ final class DiagnosisCache {
         }
     }
 
-    /** Takes what a search brought, by {@link UnreachablePeer#key}. */
+    /**
+     * Stores the faults that a diagnosis found, by {@link UnreachablePeer#key}.
+     */
     void found(Map<String, Fault> faults) {
         faults.forEach((key, fault) ->
                 findings.computeIfPresent(
@@ -111,7 +129,9 @@ final class DiagnosisCache {
                         (_, known) -> new Finding(known.kind(), fault, known.times(), known.at())));
     }
 
-    /** Has all of them searched again soon, for something changed that may be the reason. */
+    /**
+     * Resets the backoff of all peers, so that they are diagnosed again soon after a relevant change on the host.
+     */
     void doubt() {
         findings.replaceAll((_, known) -> new Finding(known.kind(), known.fault(), 1, known.at()));
     }

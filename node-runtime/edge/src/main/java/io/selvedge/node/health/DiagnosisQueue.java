@@ -15,22 +15,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What takes seconds to find out, for it sends packets and runs programs: one thing at a time, and
- * on a busy machine seldom. Owned by one thread; times are milliseconds of a clock that never
- * jumps.
+ * Schedules slow diagnostic tasks that send packets and run programs. Runs one task at a time, and rate-limits tasks while the host is overloaded. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class DiagnosisQueue {
-    /** When something was last searched that never was. */
+    /**
+     * The last-run time of a task that has never run.
+     */
     static final long NEVER = Long.MIN_VALUE / 2;
 
     private static final Logger LOG = LoggerFactory.getLogger(DiagnosisQueue.class);
 
-    /** Between two searches while the machine has more to do than it can. */
+    /**
+     * The minimum interval before an urgent task while the host is overloaded. Other tasks wait for {@link #BUSY_MILLIS}.
+     */
     private static final long URGENT_BUSY_MILLIS = 5_000;
 
     private static final long BUSY_MILLIS = 10_000;
 
-    /** For each so many peers it rests once more: of many, some are always silent. */
+    /**
+     * The interval between tasks on an overloaded host is multiplied by the number of peers divided by this value, up to a factor of 4. With many peers, some are always unreachable.
+     */
     private static final int PEERS = 4;
 
     private final Executor owner;
@@ -40,14 +44,16 @@ final class DiagnosisQueue {
     private boolean searching;
     private long searchedAt = NEVER;
 
-    /** Blocks until it has found it out. */
+    /**
+     * A blocking diagnostic task that returns a result.
+     */
     @FunctionalInterface
     interface Search<T> {
         T find() throws IOException;
     }
 
     /**
-     * One that waits for its turn: what is urgent goes first, then what was searched longest ago.
+     * A request to run a task. Urgent requests go first, followed by the task that ran longest ago.
      */
     private record Wish(boolean urgent, long last, Runnable begin) {
         static final Comparator<Wish> TURN =
@@ -55,8 +61,9 @@ final class DiagnosisQueue {
     }
 
     /**
-     * @param owner runs what it is given on the thread that owns this
-     * @param busy whether the machine has more to do than it can
+     * Creates an empty queue.
+     * @param owner runs callbacks on the thread that owns this queue
+     * @param busy reports whether the host is overloaded
      */
     DiagnosisQueue(Executor owner, BooleanSupplier busy, LongSupplier millis) {
         this.owner = owner;
@@ -65,17 +72,18 @@ final class DiagnosisQueue {
     }
 
     /**
-     * Wishes for a search in this round; in the next it is to be wished for again.
-     *
-     * @param last when the same was searched before, or {@link #NEVER}
-     * @param begin called if it is its turn
-     * @param taken told what was found, if anything was
+     * Requests a task for this round. A request that is not selected is discarded and must be repeated in the next round.
+     * @param lastRun the time at which the same task last ran, or {@link #NEVER}
+     * @param start creates the task if the request is selected
+     * @param onResult receives the result if the task succeeds
      */
     <T> void want(boolean urgent, long last, Supplier<Search<T>> begin, Consumer<T> taken) {
         wishes.add(new Wish(urgent, last, () -> search(begin.get(), taken)));
     }
 
-    /** Ends a round among so many peers: begins the search whose turn it is, if one may begin. */
+    /**
+     * Finishes a round and starts the highest-priority requested task, if the rate limit for this number of peers allows it.
+     */
     void endRound(int peers) {
         wishes.stream()
                 .min(Wish.TURN)
@@ -101,8 +109,9 @@ final class DiagnosisQueue {
                         T found = search.find();
                         result = () -> taken.accept(found);
                     } catch (IOException | RuntimeException failed) {
-                        LOG.atWarn().setCause(failed).log("nothing found out");
-                    } finally { // After an error, too: no other search begins before.
+                        LOG.atWarn().setCause(failed).log("failed to run a path diagnosis");
+                    } finally { // Also after an Error, because no other task can start until this
+                                // runs.
                         var told = result;
                         owner.execute(() -> {
                             searching = false;

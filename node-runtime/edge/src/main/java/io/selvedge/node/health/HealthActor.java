@@ -47,25 +47,34 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends probes to all peers from where pods live, and leaves on the board what became of them; of a
- * way that is dead, also why, and of one that lives, which packets are too large for it. What takes
- * seconds to find out is found by a thread of its own, one thing at a time.
+ * Probes all peers from the pod network and publishes their health to the status registry. Also diagnoses the cause when a path is down, and measures the path MTU when a path is up. Slow diagnostic tasks run one at a time on a separate thread.
  */
 public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private static final Duration TICK = Duration.ofSeconds(1);
 
-    /** After an answer that may be good news, which somebody waits for. */
+    /**
+     * The delay before health is re-evaluated after a reply on a path that was not healthy, so that a recovery is reported quickly.
+     */
     private static final Duration SOON = Duration.ofMillis(100);
 
-    /** Peers of which a verdict costs less than a timer does. */
+    /**
+     * The peer count up to which health is re-evaluated immediately after such a reply, because the evaluation costs less than a timer.
+     */
     private static final int FEW = 8;
 
-    /** Of more, good news waits for the tick: a verdict is made of all. */
+    /**
+     * The peer count above which a recovery is reported only at the next tick, because each evaluation covers all peers.
+     */
     private static final int MANY = 256;
 
+/**
+     * A message that the {@link HealthActor} accepts.
+     */
     public sealed interface Command {}
 
-    /** The machine holds this plan now. */
+    /**
+     * Reports that a plan has been applied to the host, so that its peers must be probed.
+     */
     public record Keep(Plan plan) implements Command {}
 
     private record Answered(IpAddress address, double millis) implements Command {}
@@ -74,17 +83,23 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
 
     private record Tick() implements Command {}
 
-    /** What a search brought. */
+    /**
+     * Delivers the result of a diagnostic task as a callback to run on the actor's thread.
+     */
     private record Found(Runnable taken) implements Command {}
 
-    /** Somebody else's firewall is another one. */
+    /**
+     * Reports that another program has changed the host's firewall rules.
+     */
     private record Barred() implements Command {}
 
-    /** A pod sent the first packet of a TCP connection again. */
+    /**
+     * Reports that a pod has retransmitted a TCP SYN.
+     */
     private record Repeated() implements Command {}
 
     /**
-     * Opens a prober, {@code near} for a cloud agent; {@code listener} may be called by any thread.
+     * Creates probers. {@code inCloud} is true on a cloud agent. The {@code listener} may be called from any thread.
      */
     @FunctionalInterface
     public interface Probers {
@@ -93,16 +108,15 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     }
 
     /**
-     * What it works with.
-     *
+     * The dependencies of the {@link HealthActor}.
      * @param host runs programs on the node
      * @param pod runs programs in the probe pod
-     * @param knockers ask IKE daemons whether they are there
-     * @param firewall has one told when another's firewall got a rule
-     * @param unanswered has one told when a pod's TCP gets no answer
-     * @param hurry has probes go fast for a moment
-     * @param busy whether the machine has more to do than it can
-     * @param core told which packets are too large for a path
+     * @param ikeProbers creates probers that check whether IKE daemons respond
+     * @param onFirewallChange registers a callback for when another program adds a firewall rule
+     * @param onSynRetransmit registers a callback for when a pod's TCP connection attempt gets no response
+     * @param probeFaster increases the probe rate briefly
+     * @param busy reports whether the host is overloaded
+     * @param core receives probe results and path MTUs for the node's core logic
      */
     public record Parts(
             Commands host,
@@ -117,8 +131,7 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
             StatusRegistry board) {}
 
     /**
-     * Connectors are compared, so they have a prober that asks all at one pace, however many other
-     * peers there are.
+     * Identifies a prober. Connectors have a separate prober, because they are compared with each other and must be probed at the same rate regardless of the number of other peers.
      */
     private record Asker(ProbeSource from, boolean ofConnectors) {}
 
@@ -136,10 +149,14 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private final ProbeTargets ways;
     private final HealthEvaluator verdicts;
 
-    /** By peer, since when its packets take the path that they take. */
+    /**
+     * The time since which each peer has used its current path, by peer name.
+     */
     private Map<String, Long> since = Map.of();
 
-    /** Those who flood are not probed: answers would be lost among what they send. */
+    /**
+     * The peers that are throttled for flooding this node. They are not probed, because the replies would be dropped along with their other traffic.
+     */
     private Set<IpAddress> slowed = Set.of();
 
     private @Nullable Plan plan;
@@ -253,7 +270,8 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
     private Behavior<Command> onAnswered(Answered answer) {
         boolean carried = proofs.of(answer.address(), nowMillis()).health() == Health.CARRIES;
         proofs.answered(answer.address(), nowMillis());
-        // A machine that is busy is far from all; and who has no services need not know at once.
+        // An overloaded host inflates all round-trip times, and a node without services does not
+        // need a quick latency update.
         if (!parts.busy().getAsBoolean()
                 && distances.answered(answer.address(), answer.millis(), nowMillis())
                 && parts.board().serving().around() != null) {
@@ -304,7 +322,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         return this;
     }
 
-    /** What passed may pass no more, and what did not may. */
+    /**
+     * Repeats all diagnoses after a firewall change, which may have blocked or unblocked traffic.
+     */
     private Behavior<Command> onBarred() {
         reasons.doubt();
         sizes.doubt(nowMillis());
@@ -312,7 +332,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         return this;
     }
 
-    /** Whom it was for is not told, so TCP is tried with all. */
+    /**
+     * Rechecks TCP to all peers, because the notification does not identify the destination.
+     */
     private Behavior<Command> onRepeated() {
         connections.doubt(nowMillis());
         return this;
@@ -375,7 +397,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         }
     }
 
-    /** A way that came back is told as soon as one that fell. */
+    /**
+     * Increases the probe rate when any path has changed, so that a recovery is reported as quickly as a failure.
+     */
     private void hurryWhereWaysAreNew(Map<String, PeerPath> paths) {
         var now = new HashMap<String, Long>();
         paths.forEach((peer, path) -> now.put(peer, path.sinceMillis()));
@@ -399,7 +423,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         }
     }
 
-    /** What stops packets on this machine may be ours to mend, and the kernel not have told. */
+    /**
+     * Stores diagnosed faults. A fault on this host also triggers a drift check, because the cause may be a change to managed state that the kernel did not report.
+     */
     private void found(Map<String, Fault> faults) {
         reasons.found(faults);
         if (faults.values().stream()
@@ -408,7 +434,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         }
     }
 
-    /** Where pods' probes are answered, TCP and UDP are to be, too. */
+    /**
+     * Requests a TCP and UDP check for the peers that respond to pings from the pod network.
+     */
     private void tryConnections(Plan current) {
         var pinged = new TreeSet<IpAddress>();
         for (var peer : current.peers().values()) {
@@ -429,7 +457,9 @@ public final class HealthActor extends AbstractBehavior<HealthActor.Command> {
         }
     }
 
-    /** Looks for packets that are too large, in each tunnel that packets take. */
+    /**
+     * Requests a path MTU measurement for the tunnel to a peer, if a measurement is due.
+     */
     private void trySize(Plan current, PeerPlan peer, PeerPath path) {
         if (sizes.isDue(path, nowMillis())) {
             searches.want(

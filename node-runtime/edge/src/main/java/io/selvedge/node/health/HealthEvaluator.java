@@ -23,11 +23,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one word and its reason of all that was found out about the way to a peer. A reason that is
- * not known yet is thereby asked for. Owned by one thread.
- *
- * @param faults of the node's own parts
- * @param millis of a clock that never jumps
+ * Combines probe results, TCP and UDP checks, path MTUs and diagnoses into the health and fault of a peer. Evaluating a peer whose fault is not known yet requests a diagnosis. Not thread-safe.
+ * @param faults the current faults of this node's own components
+ * @param millis a monotonic clock in milliseconds
  */
 record HealthEvaluator(
         ProbeTargets ways,
@@ -37,21 +35,23 @@ record HealthEvaluator(
         DiagnosisCache reasons,
         Faults faults,
         LongSupplier millis) {
-    /** The parts of a node without which no tunnel can stand. */
+    /**
+     * The node components that must work for any tunnel to be established.
+     */
     private static final List<String> NEEDED =
             List.of("routes", "filter", "plan", "ipsec", "ipsec-direct");
 
     private static final Fault NO_TUNNEL =
             new Fault(
                     Step.TUNNEL,
-                    "no tunnel stands: see that the peer runs, and that UDP 500 and 4500 (or the port of its public address) pass between the two");
+                    "no tunnel is established; check that the peer is running and" + " that UDP ports 500 and 4500 (or the port of its public" + " address) are open between the two nodes");
     private static final Fault NO_SHORTCUT =
-            Diagnosis.detour("selvedge doctor on the peer's machine may tell why");
+            Diagnosis.detour("run selvedge doctor on the peer's host to find the cause");
 
     private static final Fault NO_PROBES =
             new Fault(
                     Step.NODE,
-                    "no probe has come back or got lost lately: does fping(8) run here?");
+                    "no recent probe results; check that fping(8) is installed and" + " runs on this host");
 
     PeerHealth of(Plan current, PeerPlan peer, @Nullable PeerPath path) {
         var all = ways.of(current, peer);
@@ -85,14 +85,16 @@ record HealthEvaluator(
                     case DEGRADED ->
                             new Fault(
                                     Step.BEYOND,
-                                    "%d of the last probes were lost".formatted(proof.missed()));
+                                    "%d of the most recent probes were lost".formatted(proof.missed()));
                     case CARRIES -> weakness(peer, path, first);
                     case UNKNOWN -> proof.equals(Proof.NONE) ? null : NO_PROBES;
                 };
         return health(peer, proof.health(), proof, fault);
     }
 
-    /** Since when peers are reached by a relay, of those that have answered since. */
+    /**
+     * Returns the time since which each relayed peer has used the relay, for the peers that have replied to a probe since that time.
+     */
     static Map<Subject, Long> ofRelays(
             Plan current, Map<String, PeerPath> paths, Map<String, PeerHealth> healths) {
         var proven = new HashMap<Subject, Long>();
@@ -116,7 +118,7 @@ record HealthEvaluator(
                 Proof.NONE,
                 new Fault(
                         Step.FIREWALL,
-                        "it floods this node, which slows its tunnel until it was calm for a minute: see what runs there, or 'selvedge revoke' it"));
+                        "the peer is flooding this node, so its tunnel is" + " rate-limited until the flood has stopped for a minute;" + " check the peer's workloads, or revoke the peer with" + " 'selvedge revoke'"));
     }
 
     private static PeerHealth health(
@@ -124,7 +126,9 @@ record HealthEvaluator(
         return new PeerHealth(peer.name(), health, proof.provenAt(), fault);
     }
 
-    /** A part of this node that fails is reason enough; else it is searched. */
+    /**
+     * Returns the fault for a peer that has no tunnel: a failed component of this node if there is one, otherwise the diagnosed cause.
+     */
     private Fault withoutTunnel(PeerPlan peer, ProbeTarget way) {
         var own = new TreeMap<>(faults.standing());
         own.keySet().retainAll(NEEDED);
@@ -140,7 +144,9 @@ record HealthEvaluator(
                         .collect(Collectors.joining("; ")));
     }
 
-    /** Of a way that carries. Between two NATs the relay may be all there is, and is no detour. */
+    /**
+     * Returns a non-fatal fault of a healthy path, such as a reduced MTU or a relay fallback, or null if there is none. Relaying between two NATs is not a fault, because a direct path may be impossible.
+     */
     private @Nullable Fault weakness(PeerPlan peer, @Nullable PeerPath path, ProbeTarget way) {
         if (path == null
                 || path.way() != PeerPath.Way.RELAY
@@ -163,7 +169,9 @@ record HealthEvaluator(
         return new UnreachablePeer(peer, kind, way, fell);
     }
 
-    /** The way of the other family, when no packet passes there while the first carries. */
+    /**
+     * Returns the probe target of the second IP family if that target is down, otherwise null.
+     */
     private @Nullable ProbeTarget fallen(List<ProbeTarget> all) {
         return all.stream()
                 .skip(1)

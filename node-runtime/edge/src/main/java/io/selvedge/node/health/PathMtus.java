@@ -12,19 +12,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The largest packets that pass to peers, as far as that was tried. Owned by one thread; times are
- * milliseconds of a clock that never jumps.
+ * Stores the measured path MTU to each peer and schedules new measurements. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class PathMtus {
-    /** Between two tries on one path. */
+    /**
+     * The interval between two MTU measurements on one path.
+     */
     private static final long AGAIN_MILLIS = 60_000;
 
-    /** Until what brought nothing is tried again. */
+    /**
+     * The delay before an inconclusive MTU measurement is repeated.
+     */
     private static final long SOON_MILLIS = 20_000;
 
     /**
-     * By then small probes have shown whether anything passes, whose reason is to be searched
-     * first.
+     * The delay before MTUs are measured again after a firewall change. By then small probes have shown whether the path is down, which must be diagnosed first.
      */
     private static final long DOUBTED_MILLIS = 5_000;
 
@@ -33,10 +35,9 @@ final class PathMtus {
     private final Map<String, Size> sizes = new HashMap<>();
 
     /**
-     * One peer's.
-     *
-     * @param path since when the way there is taken, for another has its own
-     * @param at when it was found
+     * The MTU measurement for one peer.
+     * @param pathSince the time at which the measured path was selected; a new path needs a new measurement
+     * @param at the time of the measurement
      */
     private record Size(Found found, long path, long at) {}
 
@@ -44,7 +45,9 @@ final class PathMtus {
         sizes.keySet().retainAll(peers);
     }
 
-    /** What goes by the relay has the limits of both ends' tunnels to it. */
+    /**
+     * Returns whether the path's MTU should be measured now. Relayed paths are not measured, because the MTUs of both ends' tunnels to the relay apply.
+     */
     boolean isDue(PeerPath path, long now) {
         var known = sizes.get(path.peer());
         return path.way() != PeerPath.Way.RELAY
@@ -53,60 +56,72 @@ final class PathMtus {
                         || now - known.at() > AGAIN_MILLIS);
     }
 
-    /** When it was tried last, or {@link DiagnosisQueue#NEVER}. */
+    /**
+     * Returns the time of the last measurement for the path's peer, or {@link DiagnosisQueue#NEVER}.
+     */
     long triedAt(PeerPath path) {
         var known = sizes.get(path.peer());
         return known == null ? DiagnosisQueue.NEVER : known.at();
     }
 
-    /** Notes that a try begins, which may bring nothing. */
+    /**
+     * Records the start of a measurement, which may not produce a result.
+     */
     void trying(PeerPath path, long now) {
         long soon = now - AGAIN_MILLIS + SOON_MILLIS;
-        sizes.put(path.peer(), new Size(found(path.peer()), path.sinceMillis(), soon));
+        sizes.put(path.peer(), new Size(resultFor(path.peer()), path.sinceMillis(), soon));
     }
 
-    /** Has all tried again, for something changed that may stop large packets. */
+    /**
+     * Schedules new measurements for all peers after a change that may block large packets.
+     */
     void doubt(long now) {
         long soon = now - AGAIN_MILLIS + DOUBTED_MILLIS;
         sizes.replaceAll(
                 (_, known) -> new Size(known.found(), known.path(), Math.min(known.at(), soon)));
     }
 
-    /** Notes what passes; true when the tunnel takes another size than before. */
+    /**
+     * Stores a measurement and returns whether the tunnel's MTU has changed.
+     */
     boolean found(PeerPath path, Found found, long now) {
         if (found.tunnel() == PmtuSearch.NONE) {
-            return false; // The path has fallen meanwhile.
+            return false; // The path failed during the measurement.
         }
-        boolean another = found.tunnel() != found(path.peer()).tunnel();
+        boolean another = found.tunnel() != resultFor(path.peer()).tunnel();
         long at = found.pods() == 0 ? now : now - AGAIN_MILLIS + SOON_MILLIS;
         sizes.put(path.peer(), new Size(found, path.sinceMillis(), at));
         return another;
     }
 
-    private Found found(String peer) {
+    private Found resultFor(String peer) {
         var known = sizes.get(peer);
         return known == null ? FULL : known.found();
     }
 
-    /** What no clamp mends: null unless pods lose packets that the tunnel takes. */
+    /**
+     * Returns a fault if pods lose large packets that the tunnel itself delivers, which MSS clamping cannot fix. Otherwise returns null.
+     */
     @Nullable Fault ofPods(String peer) {
-        int mtu = found(peer).pods();
+        int mtu = resultFor(peer).pods();
         return mtu == 0
                 ? null
                 : new Fault(
                         Step.MTU,
-                        "pods' packets above %d bytes are lost, which the tunnel would take: see the firewalls here and on the peer's machine"
+                        ("pod packets larger than %d bytes are lost although the" + " tunnel supports that size; check the firewalls on this" + " host and on the peer's host")
                                 .formatted(mtu));
     }
 
-    /** Null where the tunnel takes full packets. */
+    /**
+     * Returns a fault if the path MTU is lower than the tunnel device's MTU, otherwise null.
+     */
     @Nullable Fault fault(String peer) {
-        int mtu = found(peer).tunnel();
+        int mtu = resultFor(peer).tunnel();
         return mtu == 0
                 ? null
                 : new Fault(
                         Step.MTU,
-                        "packets above %d bytes are lost on the way; larger ones are refused here, and TCP is clamped"
+                        ("the path MTU is only %d bytes; this host rejects larger" + " packets and clamps the TCP MSS")
                                 .formatted(mtu));
     }
 }

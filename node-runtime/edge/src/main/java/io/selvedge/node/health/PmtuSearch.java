@@ -10,33 +10,39 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the largest packet that passes, by echoes. Blocks for two seconds at each size that does
- * not.
+ * Measures the path MTU with a binary search over ICMP echo sizes. Blocks for two seconds for each size that gets no reply.
  */
 final class PmtuSearch {
-    /** Nothing passes, so that size does not matter. */
+    /**
+     * The result if even the smallest packet is lost, so that the MTU cannot be measured.
+     */
     static final int NONE = -1;
 
-    /** Of tunnel devices: larger packets are never sent into one. */
+    /**
+     * The MTU of the tunnel devices, which is the largest size that is tested.
+     */
     private static final int FULL = HostConfig.TUNNEL_MTU;
 
     private static final int[] SIZES = {576, 800, 1_000, 1_100, 1_200, 1_240, 1_280, 1_320, 1_360};
 
-    /** Headers of IP and ICMP. */
+    /**
+     * The combined size of the IPv4 and ICMP headers, in bytes.
+     */
     private static final int HEADERS = 28;
 
     private static final int HEADERS_V6 = 48;
 
-    /** Full packets take longer than small ones on a thin link. */
+    /**
+     * The timeout for an echo reply. It allows for full-size packets taking longer than small packets on a slow link.
+     */
     private static final String TIMEOUT_MILLIS = "1000";
 
     private PmtuSearch() {}
 
     /**
-     * The largest sizes that pass; 0 where full ones do.
-     *
-     * @param tunnel between the two nodes themselves
-     * @param pods on the way of pods, tried where the tunnel takes full ones
+     * The largest packet sizes that pass, in bytes. A value of 0 means that full-size packets pass.
+     * @param tunnel the size between the two nodes themselves
+     * @param pods the size between the pod networks, measured only if the tunnel passes full-size packets
      */
     record Found(int tunnel, int pods) {}
 
@@ -46,16 +52,17 @@ final class PmtuSearch {
     }
 
     /**
-     * @param nodes between fabric addresses: in one piece, and by the tunnel that probes of paths
-     *     take, whatever limit its routes have
-     * @param ofPods in pieces where a device or route asks for that, which loses nothing
+     * Measures the MTU between two nodes and then between their pod networks.
+     * @param nodes the two fabric addresses; tested without fragmentation over the route of path probes, which ignores any MTU set on the other routes
+     * @param podTargets the pod addresses; tested with fragmentation allowed, because fragmented packets are not lost
      */
     static Found of(ProbeTarget nodes, List<ProbeTarget> ofPods) throws IOException {
         var whole = List.of("--retry=1", "--dontfrag", "--tos=" + IpResource.PROBE_TOS);
         int tunnel = largest(size -> passes(nodes, size, whole));
         for (var way : tunnel == 0 ? ofPods : List.<ProbeTarget>of()) {
             int pods = largest(size -> passes(way, size, List.of("--retry=1")));
-            // Nothing is clamped by it, so it is the surer for one more try.
+            // This result is only reported and not used for clamping, so confirm it with one more
+            // attempt.
             if (pods > 0 && !passes(way, FULL, List.of("--retry=2"))) {
                 return new Found(0, pods);
             }
@@ -82,7 +89,7 @@ final class PmtuSearch {
                 high = middle - 1;
             }
         }
-        // The way may have come back meanwhile, for packets of all sizes.
+        // The path may have recovered for all packet sizes in the meantime.
         return trial.passes(FULL) ? 0 : largest;
     }
 

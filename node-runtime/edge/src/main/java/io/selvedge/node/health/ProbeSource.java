@@ -6,8 +6,7 @@ import io.selvedge.driver.Commands;
 import io.selvedge.model.IpAddress;
 
 /**
- * Where probes come from.
- *
- * @param commands run a program there
+ * The origin of health probes: a source address and its network namespace.
+ * @param commands runs programs in that network namespace
  */
 record ProbeSource(IpAddress source, Commands commands) {}

@@ -5,7 +5,9 @@ package io.selvedge.node.health;
 import io.selvedge.driver.nft.PacketTrace.Flow;
 import io.selvedge.model.IpAddress;
 
-/** From where to where packets prove that a peer is reached. */
+/**
+ * The source and destination of the health probes that verify the path to a peer.
+ */
 record ProbeTarget(ProbeSource from, IpAddress target) {
     Flow there() {
         return new Flow(from.source(), target);

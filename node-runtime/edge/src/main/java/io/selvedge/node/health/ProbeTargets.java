@@ -16,7 +16,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The ways by which packets prove that peers are reached. Owned by one thread. */
+/**
+ * Computes and caches the source and destination addresses of the health probes for each peer. Not thread-safe.
+ */
 final class ProbeTargets {
     private final Commands host;
     private final Commands pod;
@@ -24,6 +26,7 @@ final class ProbeTargets {
     private @Nullable Plan knownOf;
 
     /**
+     * Creates an instance with an empty cache.
      * @param host runs programs on the node
      * @param pod runs programs in the probe pod
      */
@@ -32,9 +35,11 @@ final class ProbeTargets {
         this.pod = pod;
     }
 
-    /** As pods' packets go, in each family that both ends have; else between the nodes. */
+    /**
+     * Returns the probe targets for a peer: one pod-to-pod target for each IP family that both ends have, or a node-to-node target if there is none.
+     */
     @SuppressWarnings(
-            "ReferenceEquality") // asked of thousands each second, and a plan stays for long
+            "ReferenceEquality") // called thousands of times per second; plans rarely change
     List<ProbeTarget> of(Plan plan, PeerPlan peer) {
         if (plan != knownOf) {
             knownOf = plan;
@@ -57,15 +62,16 @@ final class ProbeTargets {
         return ways.isEmpty() ? List.of(ofNodes(plan, peer)) : List.copyOf(ways);
     }
 
-    /** Between their fabric addresses; for any thread. */
+    /**
+     * Returns the probe target between the fabric addresses of this node and the peer. May be called from any thread.
+     */
     ProbeTarget ofNodes(Plan plan, PeerPlan peer) {
-        var own = Objects.requireNonNull(plan.ownAddress(), "peers without an own address");
+        var own = Objects.requireNonNull(plan.ownAddress(), "the plan has peers but no fabric address for this node");
         return new ProbeTarget(new ProbeSource(own, host), peer.address());
     }
 
     /**
-     * Where a node goes to several connectors: their fabric addresses, by what is probed behind
-     * each.
+     * On a node with several connectors, returns the pod address that is probed behind each connector, mapped to that connector's fabric address.
      */
     Map<IpAddress, IpAddress> behindConnectors(Plan plan) {
         var behind = new HashMap<IpAddress, IpAddress>();
@@ -82,7 +88,9 @@ final class ProbeTargets {
         return behind;
     }
 
-    /** Whether a way is that of pods. */
+    /**
+     * Returns whether the probes for this target are sent from the probe pod.
+     */
     boolean isOfPods(ProbeTarget way) {
         return way.from().commands().equals(pod);
     }

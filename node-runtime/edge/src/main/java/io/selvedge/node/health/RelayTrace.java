@@ -16,18 +16,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Names the chain of another that drops what a connector relays, which none of its own probes
- * shows. Runs after {@link NftQuotaAlarm#UNRELAYED}, which has the edges' probes traced, for as
- * long as these are dropped.
+ * Finds the foreign firewall chain that drops the traffic that a connector relays between edges, which the connector's own probes cannot detect. Starts when {@link NftQuotaAlarm#UNRELAYED} enables tracing of the edges' probes, and runs for as long as those probes are dropped.
  */
 public record RelayTrace(Commands host, Faults faults) implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RelayTrace.class);
     private static final String PART = "relay";
 
-    /** An edge that has just missed a probe sends many. */
+    /**
+     * The duration of the first trace. It is short because an edge that has just lost a probe sends many more.
+     */
     private static final Duration AT_FIRST = Duration.ofSeconds(2);
 
-    /** A little more than from one probe to the next. */
+    /**
+     * The duration of later traces, which is slightly longer than the health probe interval.
+     */
     private static final Duration LATER = Duration.ofSeconds(17);
 
     @Override
@@ -40,7 +42,7 @@ public record RelayTrace(Commands host, Faults faults) implements Runnable {
                 faults.say(PART, words);
             }
         } catch (IOException failed) {
-            LOG.atWarn().setCause(failed).log("what is relayed could not be followed");
+            LOG.atWarn().setCause(failed).log("failed to trace relayed packets");
         } finally {
             faults.clear(PART);
         }
@@ -52,13 +54,15 @@ public record RelayTrace(Commands host, Faults faults) implements Runnable {
                         .filter(trail -> isTunnel(trail.entry()) && isTunnel(trail.device()))
                         .filter(trail -> trail.dropped() != null && !trail.dropped().isOurs())
                         .map(trail ->
-                                "packets from edge to edge are dropped here by %s: insert a rule there that accepts those from %s to %2$s"
+                                ("packets relayed between edges are dropped on this" + " host by %s; add a rule to that chain that accepts" + " packets from interface %s to %2$s")
                                         .formatted(trail.dropped(), devices(trail)))
                         .min(Comparator.naturalOrder())
                         .orElse(null);
     }
 
-    /** A worker's stands for all. */
+    /**
+     * Returns the interface pattern for the suggested firewall rule. If an IKE worker's device is involved, the pattern matches all tunnel devices.
+     */
     private static String devices(PacketTrace.Trail trail) {
         return Stream.of(trail.entry(), trail.device()).allMatch(HostConfig.RELAY_DEVICE::equals)
                 ? HostConfig.RELAY_DEVICE

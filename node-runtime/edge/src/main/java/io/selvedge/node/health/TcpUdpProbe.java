@@ -20,26 +20,34 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether TCP and UDP are answered where pings are: a firewall may drop the one and pass the other.
- * Nobody listens where they are tried, so that the peer's kernel refuses at once, and any answer
- * will do. Owned by one thread; times are milliseconds of a clock that never jumps.
+ * Checks whether TCP and UDP reach the peers that respond to ping, because a firewall may treat the protocols differently. The checks use a closed port, so the peer's kernel rejects them immediately, and any response counts as success. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class TcpUdpProbe {
-    /** Between two tries with one peer, and with how many at a time: a connector has thousands. */
+    /**
+     * The interval between two checks of one peer. Checks run in batches of {@link #BATCH_SIZE}, because a connector has thousands of peers.
+     */
     private static final long AGAIN_MILLIS = 120_000;
 
     private static final int AT_ONCE = 16;
 
-    /** The same after several in vain, for that it is mended is told soon; and between any two. */
+    /**
+     * The interval between checks of a peer that has failed repeatedly, so that a fix is noticed soon. This is also the minimum interval between batches.
+     */
     private static final long SOON_MILLIS = 5_000;
 
-    /** In vain so often in a row, it is no chance: a busy machine may be late once. */
+    /**
+     * The number of consecutive failed checks required to report a fault. A single check can time out on a busy host.
+     */
     private static final int NO_CHANCE = 2;
 
-    /** Long enough for the second SYN, should the first be lost (RFC 6298). */
+    /**
+     * The timeout of a check, which allows for one SYN retransmission (RFC 6298).
+     */
     private static final int PATIENCE_SECONDS = 2;
 
-    /** Discard (RFC 863), which nobody serves. */
+    /**
+     * The discard port (RFC 863), on which normally no service listens.
+     */
     private static final int PORT = 9;
 
     private static final String TRY =
@@ -61,7 +69,9 @@ final class TcpUdpProbe {
     private long latest = DiagnosisQueue.NEVER;
     private long doubtedAt = DiagnosisQueue.NEVER;
 
-    /** How often in a row it was in vain, by what, and when it was tried last. */
+    /**
+     * The last check of a peer: the number of consecutive failures, the protocol that failed, and the time of the check.
+     */
     private record Tried(int inVain, @Nullable Kind by, long at) {
         static final Tried NEVER = new Tried(0, null, DiagnosisQueue.NEVER);
 
@@ -69,13 +79,17 @@ final class TcpUdpProbe {
             return isDoubtful() || now - at > (inVain == 0 ? AGAIN_MILLIS : SOON_MILLIS);
         }
 
-        /** What was in vain once is tried again at once. */
+        /**
+         * Returns whether the check has failed but not often enough to report a fault, in which case it is repeated immediately.
+         */
         boolean isDoubtful() {
             return inVain > 0 && inVain < NO_CHANCE;
         }
     }
 
-    /** Who has not answered what, after two seconds; on a machine without bash(1), nobody. */
+    /**
+     * Checks the addresses and returns the first protocol that got no response, for each address that failed. Blocks for up to two seconds. Returns an empty map if the host has no bash(1).
+     */
     static Map<IpAddress, Kind> unanswered(Commands from, Collection<IpAddress> to)
             throws IOException {
         var patience = Integer.toString(PATIENCE_SECONDS);
@@ -100,8 +114,7 @@ final class TcpUdpProbe {
     }
 
     /**
-     * With whom it is to be tried now, of those that answer pings; others are forgotten. Who did
-     * not answer does not wait until thousands of others were tried.
+     * Returns the addresses to check now, among those that respond to ping, and discards the results for all other addresses. Addresses that failed before get priority, so that they do not wait for thousands of other checks.
      */
     List<IpAddress> due(Set<IpAddress> pinged, long now) {
         tried.keySet().retainAll(pinged);
@@ -122,7 +135,9 @@ final class TcpUdpProbe {
         return last.isOutdated(now) || last.at() <= doubtedAt;
     }
 
-    /** Whether there is a sign that it is in vain: then it is tried soon, also by a busy node. */
+    /**
+     * Returns whether the last check of the address failed or was invalidated. An urgent check runs soon even on an overloaded host.
+     */
     boolean isUrgent(IpAddress address) {
         return triedAt(address) <= doubtedAt || wasInVain(address);
     }
@@ -131,7 +146,9 @@ final class TcpUdpProbe {
         return tried.getOrDefault(address, Tried.NEVER).inVain() > 0;
     }
 
-    /** When it was tried last, or {@link DiagnosisQueue#NEVER}. */
+    /**
+     * Returns the time of the last check of the address, or {@link DiagnosisQueue#NEVER}.
+     */
     long triedAt(IpAddress address) {
         return tried.getOrDefault(address, Tried.NEVER).at();
     }
@@ -145,13 +162,17 @@ final class TcpUdpProbe {
         }
     }
 
-    /** What was in vain by no chance; null for nothing. */
+    /**
+     * Returns the protocol that has repeatedly failed for the address, or null if there is none.
+     */
     @Nullable Kind lost(IpAddress address) {
         var last = tried.getOrDefault(address, Tried.NEVER);
         return last.inVain() < NO_CHANCE ? null : last.by();
     }
 
-    /** Has it tried with all again, and first with whom it was longest ago. */
+    /**
+     * Invalidates all results, so that all addresses are checked again, starting with the oldest result.
+     */
     void doubt(long now) {
         latest = DiagnosisQueue.NEVER;
         doubtedAt = now;

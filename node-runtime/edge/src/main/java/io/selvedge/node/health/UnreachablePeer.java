@@ -5,30 +5,36 @@ package io.selvedge.node.health;
 import io.selvedge.plan.PeerPlan;
 
 /**
- * A peer to which packets go in vain.
- *
- * @param way that of pods' packets
- * @param fell whether an answer ever came by it: else it may only have begun
+ * A peer with a connectivity problem that needs to be diagnosed.
+ * @param probeTarget the source and destination of the affected health probes
+ * @param wasReachable whether a probe to this target was ever answered; if not, the tunnel may still be starting
  */
 record UnreachablePeer(PeerPlan peer, Kind kind, ProbeTarget way, boolean fell) {
-    /** What is missing. */
+    /**
+     * The part of the connectivity to a peer that is failing.
+     */
     enum Kind {
         TUNNEL,
         ANSWERS,
 
-        /** Though probes are answered. */
+        /**
+         * TCP gets no response although pings are answered.
+         */
         TCP,
 
-        /** Likewise. */
+        /**
+         * UDP gets no response although pings are answered.
+         */
         UDP,
 
-        /** A direct path that is planned: the relay carries. */
+        /**
+         * The planned direct path is not established, so traffic uses the relay.
+         */
         SHORTCUT
     }
 
     /**
-     * Whose reason is found at once: of all nodes that are to come by themselves and do not, this
-     * one knows no more than what it does to any of them.
+     * Returns the key under which the diagnosis is cached. All peers that should initiate a tunnel but have not done so share one key, because this node has the same evidence for all of them.
      */
     String key() {
         var connection = peer.connection();

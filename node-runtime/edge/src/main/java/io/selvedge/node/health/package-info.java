@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * Whether packets of pods pass to each peer, shown by packets that go as theirs do: {@link
- * io.selvedge.node.health.HealthActor}. Decides nothing; what it finds is for people.
+ * Monitors whether pod traffic reaches each peer, using probes that follow the same route as pod traffic, and diagnoses failures for the operator. This package does not select paths. The entry point is {@link io.selvedge.node.health.HealthActor}.
  */
 @NullMarked
 package io.selvedge.node.health;

@@ -9,24 +9,26 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The version of all files in a node's data folder (O8). A release that was rolled back to would
- * take those of a later format for rotten, and write over them.
+ * Checks the format version of the files in a node's data directory. Without this check, an older release would treat newer files as corrupt after a rollback, and overwrite them.
  */
 public final class DataFormat {
-    /** Also of a folder that does not say. */
+    /**
+     * The format version of this release, which is also assumed for a directory without a version file.
+     */
     static final int CURRENT = 1;
 
     private DataFormat() {}
 
     /**
-     * An {@link IllegalArgumentException} for a later one. A full disk keeps no node from starting.
+     * Checks the directory's format version and writes the current version. A failed write, for example on a full disk, does not prevent the node from starting.
+     * @throws IllegalArgumentException if the directory has a newer format
      */
     public static void require(Path folder) throws IOException {
         var file = folder.resolve("format");
         var said = Files.exists(file) ? BoundedFile.beginning(file, 16).strip() : "";
         if (said.matches("[0-9]{1,9}") && Integer.parseInt(said) > CURRENT) {
             throw new IllegalArgumentException(
-                    "%s is of format %s, and this release reads %d: run the one that wrote it"
+                    ("%s has data format %s, but this release only supports format" + " %d: run the release that wrote the directory")
                             .formatted(folder, said, CURRENT));
         }
         try {
@@ -34,7 +36,7 @@ public final class DataFormat {
                 AtomicFile.write(file, CURRENT + "\n");
             }
         } catch (IOException full) {
-            // Without the file it is of this format too.
+            // A directory without the version file is assumed to have the current format.
         }
     }
 }

@@ -17,16 +17,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * The settings of the kernel that a node changes, as they were before its first start: a file in
- * its data folder, with a path below {@code /proc/sys} and a value in each line.
+ * Saves and restores the original values of the sysctls that the node agent changes. The values from before the first start are stored in a file in the data directory, one per line, as a path under {@code /proc/sys} followed by the value.
  */
 public record FormerSysctls(Path dataDir) {
     private static final Path KERNEL = Path.of("/proc/sys");
     private static final Path DEVICES_V6 = KERNEL.resolve("net/ipv6/conf");
 
     /**
-     * strongSwan sets the first. Switching forwarding sets the last two, so they are put back after
-     * it.
+     * The sysctls that change indirectly. strongSwan sets the first. Enabling forwarding changes the last two, so they are restored after forwarding.
      */
     private static final List<String> OTHERS =
             List.of(
@@ -36,10 +34,8 @@ public record FormerSysctls(Path dataDir) {
                     "net.ipv4.conf.default.forwarding");
 
     /**
-     * Once; later starts find what the node itself has set. A full disk keeps no node from
-     * starting.
-     *
-     * @param bridge of pods; one that is there already is FabEdge's, and may be given back
+     * Saves the current values unless a backup exists, because later starts would only see the node agent's own values. A failed write, for example on a full disk, does not prevent the node from starting.
+     * @param bridge the pod bridge; if it already exists, it was created by FabEdge and may later be returned to FabEdge
      */
     public void remember(String bridge) {
         try {
@@ -49,7 +45,7 @@ public record FormerSysctls(Path dataDir) {
         } catch (IOException failed) {
             LoggerFactory.getLogger(FormerSysctls.class)
                     .warn(
-                            "an uninstall will not put the kernel's settings back: {}",
+                            "failed to back up the sysctls, so an uninstall will" + " not restore them: {}",
                             failed.toString());
         }
     }
@@ -89,7 +85,9 @@ public record FormerSysctls(Path dataDir) {
         AtomicFile.delete(file());
     }
 
-    /** A node has routers heard on, and gives that setting no other value. */
+    /**
+     * Returns whether another program has set an {@code accept_ra} sysctl. The node agent only ever sets it to 2.
+     */
     private static boolean isOthers(Path setting, String value) {
         return setting.endsWith("accept_ra") && !value.equals("2");
     }

@@ -38,20 +38,21 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What a node leaves on its machine while it does not run: made before its first start, and undone.
+ * Creates and removes the state that a node leaves on its host while the agent is not running, such as the boot-time firewall, routes and tunnels.
  */
 public final class Installation {
     private Installation() {}
 
-    /** The file that the filter is loaded from when the machine boots; the node keeps it. */
+    /**
+     * Returns the file from which the firewall is loaded at boot. The node agent updates this file.
+     */
     public static Path bootFilterFile(NodeSettings settings) {
         return settings.dataDir().toAbsolutePath().resolve(BootFilterDriver.FILE);
     }
 
     /**
-     * The first filter to boot with, by what the node was enrolled with.
-     *
-     * @param enrolment the folder, as seen from here
+     * Returns the initial boot-time firewall script, computed from the records that the node was enrolled with.
+     * @param enrolment the enrollment directory, as seen from this process
      */
     public static String bootFilter(NodeSettings settings, Path enrolment) throws IOException {
         var identity = Identity.load(enrolment);
@@ -66,11 +67,12 @@ public final class Installation {
                 .findFirst()
                 .orElseThrow(() ->
                         new IllegalArgumentException(
-                                enrolment
-                                        + " has no settings of the fabric; enrol the node again"));
+                                enrolment + " does not contain the fabric's settings; enroll" + " the node again"));
     }
 
-    /** What FabEdge may have left here. */
+    /**
+     * Returns a handle for the state that FabEdge may have left on this host.
+     */
     public static FabEdgeHost fabEdge(NodeSettings settings) {
         return new FabEdgeHost(
                 new Commands(List.of()),
@@ -80,11 +82,9 @@ public final class Installation {
     }
 
     /**
-     * Takes all that is the node's from the machine, its tunnels first and its filter last. The
-     * node must not run; it needs none of its keys or records.
-     *
-     * @param toFabEdge whether the bridge stays, and what was put aside comes back
-     * @throws IOException when something cannot be taken away; repeating it is fine
+     * Removes all of the node's network state from the host, the tunnels first and the firewall last. The node agent must be stopped. The node's keys and records are not needed.
+     * @param toFabEdge whether to keep the pod bridge and restore FabEdge's backed-up configuration
+     * @throws IOException if something cannot be removed; the call can safely be repeated
      */
     public static void remove(NodeSettings settings, boolean toFabEdge) throws IOException {
         var host = new Commands(List.of());
@@ -129,7 +129,9 @@ public final class Installation {
         delete(settings.cniIpamDir().resolve(HostConfig.NETWORK + ".former"));
     }
 
-    /** A file, or a folder with all in it; links are not followed. */
+    /**
+     * Deletes a file, or a directory with all its content. Symbolic links are not followed.
+     */
     public static void delete(Path path) throws IOException {
         if (!Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
             return;
@@ -141,7 +143,9 @@ public final class Installation {
         }
     }
 
-    /** Ours, whatever a setting called them; that of another network keeps its pods. */
+    /**
+     * Returns the pod bridges that Selvedge manages, identified by their alias and not by the configured name. Bridges of other networks are not included.
+     */
     private static List<String> bridges(Commands host) throws IOException {
         return host.run("", "ip", "-o", "link", "show", "type", "bridge")
                 .lines()

@@ -20,8 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The dates of a node's certificates, read from its enrolment when they are asked for, and again
- * when the file is another one: to open it takes an edge tens of milliseconds. Thread-safe.
+ * Provides the validity periods of a node's certificates. The key store is read on the first request and again only when the file changes, because opening it takes tens of milliseconds on an edge node. Thread-safe.
  */
 public final class CertificateAges {
     private static final Logger LOG = LoggerFactory.getLogger(CertificateAges.class);
@@ -30,7 +29,9 @@ public final class CertificateAges {
     private @Nullable FileTime written;
     private SortedMap<String, Dates> known = new TreeMap<>();
 
-    /** When a certificate was issued, and until when it holds. */
+    /**
+     * The start and the end of a certificate's validity period.
+     */
     record Dates(Instant issued, Instant expires) {
         private static Dates of(Certificate certificate) {
             var dated = (X509Certificate) certificate;
@@ -42,7 +43,9 @@ public final class CertificateAges {
         this.enrolment = enrolment;
     }
 
-    /** By whose they are; empty when they cannot be read. */
+    /**
+     * Returns the validity periods under the keys {@code node} and {@code authority}, or an empty map if the key store cannot be read.
+     */
     synchronized SortedMap<String, Dates> now() {
         try {
             var stores = TlsStores.in(enrolment);
@@ -53,12 +56,14 @@ public final class CertificateAges {
             }
             return known;
         } catch (IOException | GeneralSecurityException unreadable) {
-            LOG.atDebug().setCause(unreadable).log("no dates of certificates");
+            LOG.atDebug().setCause(unreadable).log("failed to read the validity periods of the certificates");
             return new TreeMap<>();
         }
     }
 
-    /** The one file holds both. */
+    /**
+     * Reads the dates of both certificates from the chain in the key store.
+     */
     private static SortedMap<String, Dates> read(TlsStores stores)
             throws IOException, GeneralSecurityException {
         var store =

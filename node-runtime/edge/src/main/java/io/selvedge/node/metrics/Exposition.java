@@ -4,14 +4,18 @@ package io.selvedge.node.metrics;
 
 import io.selvedge.node.status.Histogram;
 
-/** Writes the text format of Prometheus, version 0.0.4, family by family. */
+/**
+ * Writes metrics in the Prometheus text exposition format, version 0.0.4, one metric family at a time.
+ */
 final class Exposition {
     static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
     private final StringBuilder text = new StringBuilder(16 * 1024);
     private Metric family = Metric.HEALTH;
 
-    /** Begins a family; what is added belongs to it until another begins. */
+    /**
+     * Starts a metric family. Samples are added to this family until the next one is started.
+     */
     Exposition family(Metric begun) {
         family = begun;
         text.append("# HELP ").append(family).append(' ').append(family.help()).append('\n');
@@ -20,7 +24,7 @@ final class Exposition {
     }
 
     /**
-     * Adds a sample whose labels have these values, in the order in which its family names them.
+     * Adds a sample with the given label values, in the order in which the metric family declares its labels.
      */
     void add(long value, String... labels) {
         series(labels);

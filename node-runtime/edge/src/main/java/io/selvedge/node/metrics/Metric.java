@@ -6,87 +6,88 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The families of metrics, in the order in which a node tells them. A constant's name is the
- * family's, and docs/metrics.md lists them with these words.
+ * The Prometheus metric families of a node, in the order in which they are exposed. The metric name is derived from the constant's name. {@code docs/metrics.md} lists the same help texts.
  */
 enum Metric {
-    HEALTH(Type.GAUGE, "1 for the word that the node's status has, 0 for the others", "health"),
-    FAULT(Type.GAUGE, "1 for each part of the node that something is wrong with", "part"),
-    UPTIME_SECONDS(Type.GAUGE, "For how long each plane has run; 0 while it does not", "plane"),
+    HEALTH(Type.GAUGE, "Health of the node: 1 for the current state, 0 for the other states", "health"),
+    FAULT(Type.GAUGE, "1 for each component of the node that currently has a fault", "part"),
+    UPTIME_SECONDS(Type.GAUGE, "Uptime of the JVM, the node agent and the Akka cluster member; 0 if not running", "plane"),
 
-    TUNNELS(Type.GAUGE, "Tunnels, by whether they stand", "state"),
-    TUNNELS_BY_PATH(Type.GAUGE, "Tunnels, by the way that their packets take", "path"),
-    TUNNELS_BY_HEALTH(Type.GAUGE, "Tunnels, by what probes say of them", "health"),
-    TUNNEL_CARRIES(Type.GAUGE, "1 while pods' packets pass to a peer and back, else 0", "peer"),
+    TUNNELS(Type.GAUGE, "Number of tunnels, by state", "state"),
+    TUNNELS_BY_PATH(Type.GAUGE, "Number of tunnels, by the path that their packets take", "path"),
+    TUNNELS_BY_HEALTH(Type.GAUGE, "Number of tunnels, by health probe result", "health"),
+    TUNNEL_CARRIES(Type.GAUGE, "1 if pod traffic reaches the peer and returns, otherwise 0", "peer"),
     TUNNEL_PROVEN_TIMESTAMP_SECONDS(
-            Type.GAUGE, "When a probe last came back from a peer; absent if never", "peer"),
+            Type.GAUGE, "Time of the last successful probe of the peer; absent if there was none", "peer"),
     UPLINK(
             Type.GAUGE,
-            "1 for each uplink that the settings name, with its state",
+            "1 for each configured uplink, labeled with its state",
             "device",
             "state"),
-    UPLINK_USED_BYTES(Type.GAUGE, "What a metered uplink has carried this month", "device"),
-    UPLINK_BUDGET_BYTES(Type.GAUGE, "What a metered uplink may carry in a month", "device"),
+    UPLINK_USED_BYTES(Type.GAUGE, "Bytes transferred over a metered uplink in the current monthly period", "device"),
+    UPLINK_BUDGET_BYTES(Type.GAUGE, "Monthly data budget of a metered uplink, in bytes", "device"),
     PROBES_TOTAL(
-            Type.COUNTER, "Probes: of paths, and of health as pods' packets go", "of", "result"),
+            Type.COUNTER, "Number of path probes and pod-to-pod health probes, by result", "of", "result"),
 
     FILTER_DROPPED_PACKETS_TOTAL(
-            Type.COUNTER, "Packets that the filter dropped, by reason", "reason"),
+            Type.COUNTER, "Number of packets dropped by the firewall, by reason", "reason"),
     FILTER_DROPPED_BYTES_TOTAL(
-            Type.COUNTER, "Bytes of the packets that the filter dropped, by reason", "reason"),
+            Type.COUNTER, "Bytes dropped by the firewall, by reason", "reason"),
     FILTER_STRANGERS_PACKETS_TOTAL(
             Type.COUNTER,
-            "Packets dropped as their ends may not talk to each other, by who these were",
+            "Number of packets dropped because the source may not talk to the destination",
             "from",
             "to"),
     OPERATIONS_TOTAL(
-            Type.COUNTER, "What was added to the machine and taken from it, by driver", "driver"),
+            Type.COUNTER, "Number of resources added to or removed from the host, by driver", "driver"),
 
-    RECORDS(Type.GAUGE, "Records that the node holds"),
-    RECORDS_BYTES(Type.GAUGE, "Bytes of the records that the node holds"),
-    GOSSIP_IN_SYNC(Type.GAUGE, "1 while its neighbours hold the same records, else 0"),
-    GOSSIP_CLOUD_HEARD(Type.GAUGE, "1 on a cloud node, and while one is heard of; else 0"),
-    GOSSIP_DATAGRAMS_TOTAL(Type.COUNTER, "Datagrams of gossip", "direction"),
-    GOSSIP_BYTES_TOTAL(Type.COUNTER, "Bytes of the datagrams of gossip", "direction"),
-    REFUSALS_TOTAL(Type.COUNTER, "What arrived by gossip and was not taken in", "reason"),
+    RECORDS(Type.GAUGE, "Number of records stored on the node"),
+    RECORDS_BYTES(Type.GAUGE, "Total size of the records stored on the node, in bytes"),
+    GOSSIP_IN_SYNC(Type.GAUGE, "1 if the node has the same records as its gossip neighbors, otherwise 0"),
+    GOSSIP_CLOUD_HEARD(Type.GAUGE, "1 on a cloud node or if a cloud node was recently reachable, otherwise 0"),
+    GOSSIP_DATAGRAMS_TOTAL(Type.COUNTER, "Number of gossip datagrams sent and received", "direction"),
+    GOSSIP_BYTES_TOTAL(Type.COUNTER, "Bytes of gossip datagrams sent and received", "direction"),
+    REFUSALS_TOTAL(Type.COUNTER, "Number of gossip messages and records that were rejected, by reason", "reason"),
 
     DNS_RESPONSES_TOTAL(
             Type.COUNTER,
-            "Responses of the name server, by where they came from",
+            "Number of DNS responses, by the source of the answer and the response code",
             "origin",
             "rcode"),
     DNS_SHED_TOTAL(
             Type.COUNTER,
-            "What the name server did not answer, or not properly, by reason",
+            "Number of DNS queries that were dropped or not fully answered, by reason",
             "reason"),
     DNS_UPSTREAM(
             Type.GAUGE,
-            "1 for the state that an upstream is in, 0 for the others",
+            "State of an upstream DNS server: 1 for the current state, 0 for the" + " other states",
             "upstream",
             "state"),
-    QUEUE_LENGTH(Type.GAUGE, "What waits in a queue", "queue"),
-    QUEUE_SHED_TOTAL(Type.COUNTER, "What found no room in a queue, or lost it", "queue"),
+    QUEUE_LENGTH(Type.GAUGE, "Number of items waiting in a queue", "queue"),
+    QUEUE_SHED_TOTAL(Type.COUNTER, "Number of items that a queue rejected or evicted", "queue"),
     OUTBOX_OLDEST_TIMESTAMP_SECONDS(
-            Type.GAUGE, "Since when the oldest report waits to be acknowledged; absent if none"),
+            Type.GAUGE, "Creation time of the oldest unacknowledged report; absent if there is none"),
 
-    CHANGE_TO_KERNEL_SECONDS(Type.HISTOGRAM, "From news to a machine that holds what they lead to"),
+    CHANGE_TO_KERNEL_SECONDS(Type.HISTOGRAM, "Time from receiving a change until it is applied to the kernel"),
     CHANGE_TO_CARRIES_SECONDS(
-            Type.HISTOGRAM, "From news that came while the node carried until it does again"),
+            Type.HISTOGRAM, "Time from receiving a change on a healthy node until the node is healthy again"),
 
     CERTIFICATE_ISSUED_TIMESTAMP_SECONDS(
-            Type.GAUGE, "When a certificate of the cluster plane was issued", "certificate"),
+            Type.GAUGE, "Time at which a certificate for the Akka cluster was issued", "certificate"),
     CERTIFICATE_EXPIRES_TIMESTAMP_SECONDS(
             Type.GAUGE,
-            "When a certificate of the cluster plane expires; no tunnel ends with it",
+            "Expiry time of a certificate for the Akka cluster; tunnels are not" + " affected by its expiry",
             "certificate");
 
     private final Type type;
     private final String help;
 
-    @SuppressWarnings("ImmutableEnumChecker") // List.of makes none that changes
+    @SuppressWarnings("ImmutableEnumChecker") // List.of returns an immutable list
     private final List<String> labels;
 
-    /** How samples are to be read. */
+    /**
+     * The Prometheus metric type.
+     */
     enum Type {
         COUNTER,
         GAUGE,
@@ -116,7 +117,9 @@ enum Metric {
         return labels;
     }
 
-    /** The name of the family. */
+    /**
+     * Returns the name of the metric family.
+     */
     @Override
     public String toString() {
         return "selvedge_" + name().toLowerCase(Locale.ROOT);

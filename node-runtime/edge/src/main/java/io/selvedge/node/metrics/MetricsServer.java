@@ -21,15 +21,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers what monitoring asks by HTTP: {@code /metrics}, {@code /healthz} (whether the process
- * lives), {@code /readyz} (whether the node carries, and answers names). Answers nothing else, and
- * changes nothing, so that all who have a shell on the machine may ask. Thread-safe.
+ * Serves a node's monitoring endpoints over HTTP: {@code /metrics}, {@code /healthz} (the process is live) and {@code /readyz} (the node is healthy and its DNS server has started). The server is read-only and serves nothing else, so every local user may access it. Thread-safe.
  */
 public final class MetricsServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MetricsServer.class);
     private static final String WORDS = "text/plain; charset=utf-8";
 
-    /** Reasons that are told; how many more there are is said. */
+    /**
+     * The maximum number of reasons in a {@code /readyz} response. Further reasons are only counted.
+     */
     private static final int REASONS_MAX = 20;
 
     private final StatusRegistry board;
@@ -39,8 +39,9 @@ public final class MetricsServer implements AutoCloseable {
     private @Nullable LineServer server;
 
     /**
-     * @param hung the parts that give no sign of life, and for how long
-     * @param source asked once, by the first who wants metrics: most edges never are
+     * Creates a server that does not listen on a port yet.
+     * @param hung returns the hung components, each with the time since its last heartbeat
+     * @param source creates the metrics; called on the first request for them, which never comes on most edge nodes
      */
     public MetricsServer(
             StatusRegistry board,
@@ -51,7 +52,9 @@ public final class MetricsServer implements AutoCloseable {
         this.source = source;
     }
 
-    /** Answers at a port of 127.0.0.1, too, or at none if it is 0, or taken. */
+    /**
+     * Starts listening on the given port of 127.0.0.1. Does nothing if the port is 0, and logs an error if the port is in use.
+     */
     public synchronized void listen(int port) {
         if (port == 0) {
             return;
@@ -59,30 +62,36 @@ public final class MetricsServer implements AutoCloseable {
         try {
             server = LineServer.open(port, LineServer.Answers.of(this::answer));
         } catch (IOException taken) {
-            LOG.error("selvedge.node.metrics.port: {}", taken.getMessage());
+            LOG.error("failed to listen on selvedge.node.metrics.port: {}", taken.getMessage());
         }
     }
 
-    /** Whether a line begins a request of HTTP. */
+    /**
+     * Returns whether a line is an HTTP request line.
+     */
     public static boolean isRequest(String line) {
         return line.endsWith(" HTTP/1.1") || line.endsWith(" HTTP/1.0");
     }
 
-    /** The answer to a request that begins so. */
+    /**
+     * Returns the complete HTTP response to a request line.
+     */
     public String answer(String line) {
         var words = line.split(" ", -1);
         if (words.length != 3 || !words[0].equals("GET")) {
-            return answer("405 Method Not Allowed\r\nAllow: GET", WORDS, "ask by GET\n");
+            return answer("405 Method Not Allowed\r\nAllow: GET", WORDS, "only GET is supported\n");
         }
         return switch (words[1].replaceFirst("\\?.*", "")) {
             case "/metrics" -> answer("200 OK", Exposition.CONTENT_TYPE, metrics());
             case "/healthz" -> answer(hung.get());
             case "/readyz" -> answer(board.health());
-            default -> answer("404 Not Found", WORDS, "there are /metrics, /healthz and /readyz\n");
+            default -> answer("404 Not Found", WORDS, "not found; the available paths are /metrics, /healthz and /readyz\n");
         };
     }
 
-    /** All metrics, without a head. */
+    /**
+     * Returns all metrics in the Prometheus text format, without HTTP headers.
+     */
     public String metrics() {
         return made().text();
     }
@@ -98,13 +107,13 @@ public final class MetricsServer implements AutoCloseable {
 
     private static String answer(SortedMap<String, Duration> silent) {
         return silent.isEmpty()
-                ? answer("200 OK", WORDS, "lives\n")
-                : unavailable("no sign of life from " + silent.keySet() + "\n");
+                ? answer("200 OK", WORDS, "ok\n")
+                : unavailable("no recent heartbeat from the components " + silent.keySet() + "\n");
     }
 
     private String answer(Health health) {
         if (health == Health.CARRIES && board.naming() instanceof DnsServerState.Starting) {
-            return unavailable("carries, and answers no names yet\n");
+            return unavailable("the tunnels are healthy, but the DNS server has not started yet\n");
         }
         var word = lower(health);
         return health == Health.CARRIES
@@ -116,9 +125,9 @@ public final class MetricsServer implements AutoCloseable {
         var reasons = new ArrayList<String>();
         var machine = board.machine();
         if (machine.plan() == null) {
-            reasons.add("the machine was not brought to a plan yet\n");
+            reasons.add("no plan has been applied to the host yet\n");
         } else if (!machine.clean()) {
-            reasons.add("the machine holds but a part of its plan\n");
+            reasons.add("the plan is only partly applied to the host\n");
         }
         board.faults().standing().forEach((part, words) -> reasons.add(part + ": " + words + "\n"));
         board.tunnels().health().values().stream()

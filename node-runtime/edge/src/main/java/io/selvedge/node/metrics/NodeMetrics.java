@@ -37,11 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node answers when asked for its metrics. Reads what its parts have left, so that nobody
- * waits for them; only the filter's counts take programs. What cannot be read has no samples.
- * Thread-safe.
- *
- * @param uptimes for how long each plane has run, by its name
+ * Renders a node's Prometheus metrics from the snapshots in the status registry, without waiting for any actor. Only the firewall counters require running an external program. Values that cannot be read are omitted. Thread-safe.
+ * @param uptimes returns the uptimes of the JVM, the node agent and the Akka cluster member, by name
  */
 public record NodeMetrics(
         StatusRegistry board,
@@ -53,10 +50,14 @@ public record NodeMetrics(
     private static final Logger LOG = LoggerFactory.getLogger(NodeMetrics.class);
     private static final NftCounter NONE = new NftCounter(0, 0);
 
-    /** Who sent packets to whom: nodes by their names, where they are known, and prefixes. */
+    /**
+     * The source and destination of denied packets, each as a node name if known and as a prefix otherwise.
+     */
     private record Ends(String from, String to) {}
 
-    /** By the text format of Prometheus. */
+    /**
+     * Returns all metrics in the Prometheus text format.
+     */
     String text() {
         var text = new Exposition();
         node(text);
@@ -134,12 +135,14 @@ public record NodeMetrics(
                     .forEach((counter, count) ->
                             dropped.put(counter.replace("_dropped", ""), count));
         } catch (IOException unreadable) {
-            LOG.atDebug().setCause(unreadable).log("the filter's counts are not read");
+            LOG.atDebug().setCause(unreadable).log("failed to read the firewall's drop counters");
         }
         return dropped;
     }
 
-    /** Several prefixes may be one node's. */
+    /**
+     * Returns the number of denied packets by source and destination, summed over all prefixes of each node.
+     */
     private Map<Ends, Long> strangers() {
         var packets = new HashMap<Ends, Long>();
         var names = new HashMap<Cidr, String>();
@@ -156,7 +159,7 @@ public record NodeMetrics(
                         packets.merge(ends, count.packets(), Long::sum);
                     });
         } catch (IOException unreadable) {
-            LOG.atDebug().setCause(unreadable).log("the filter's strangers are not read");
+            LOG.atDebug().setCause(unreadable).log("failed to read the firewall's counters of denied packets");
         }
         return packets;
     }
@@ -235,7 +238,9 @@ public record NodeMetrics(
         return all.stream().collect(Collectors.groupingBy(kind, Collectors.counting()));
     }
 
-    /** All that there may be: what is not there now is 0, for alerts take absence for health. */
+    /**
+     * Adds a sample for every enum value, with 0 for values that do not occur, because alerts would treat a missing series as healthy.
+     */
     private static <K extends Enum<K>> void each(Exposition text, K[] kinds, Map<K, Long> counts) {
         for (var kind : kinds) {
             var name = EnumNames.kebab(kind);

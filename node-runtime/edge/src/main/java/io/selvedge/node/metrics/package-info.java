@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What monitoring asks of a node: {@link io.selvedge.node.metrics.MetricsServer} answers it, {@link
- * io.selvedge.node.metrics.Metric} lists what there is. Nothing here is made, nor loaded, before
- * somebody asks.
+ * The Prometheus metrics and health endpoints of a node. {@link io.selvedge.node.metrics.MetricsServer} serves them, and {@link io.selvedge.node.metrics.Metric} lists the metrics. The metrics classes are only loaded on the first request.
  */
 @NullMarked
 package io.selvedge.node.metrics;

@@ -6,12 +6,12 @@ import io.selvedge.node.status.SteadyClock;
 import java.time.InstantSource;
 
 /**
- * Notices that the machine's clock was set since. fping(8) times its probes by that clock: set
- * back, it falls silent until the time has come again; set ahead, it makes up for every probe that
- * was due since, a thousand a second, which takes days for a machine that woke in 1970.
+ * Detects that the system clock has been stepped since this object was created. fping(8) schedules its probes by the system clock. After a backward step, fping stops until the clock catches up. After a forward step, fping sends every missed probe at 1,000 per second, which takes days on a host that booted in 1970.
  */
 final class ClockStepDetector {
-    /** Less costs a probe or two. */
+    /**
+     * The smallest clock step that is detected. A smaller step affects only one or two probes.
+     */
     private static final long STEP_MILLIS = 1_000;
 
     private final InstantSource wall;
@@ -26,7 +26,9 @@ final class ClockStepDetector {
         return Math.abs(ahead() - ahead) > STEP_MILLIS;
     }
 
-    /** Of a clock that never jumps. */
+    /**
+     * Returns the offset of the system clock from the monotonic clock, in milliseconds.
+     */
     private long ahead() {
         return wall.millis() - SteadyClock.nowMillis();
     }

@@ -26,24 +26,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes with one fping(8) process for all addresses, from one of this machine's. The process is
- * started by the thread that reads it and dies with it, also when the JVM is killed.
- *
- * <p>Each probe costs both ends two packets through their IKE daemons, most of what an idle node
- * spends. So probes go seldom, and fast from the first that is missed on.
+ * Probes a set of addresses from one local address, using a single fping(8) process. The thread that reads the output also starts the process, and the process exits with that thread, even if the JVM is killed.
+ * <p>Each probe sends two packets through the IKE daemons at both ends, which is most of the load on an idle node. Probes are therefore infrequent, and the rate increases after the first lost probe.
  */
 public final class FpingProber implements Prober {
     private static final Logger LOG = LoggerFactory.getLogger(FpingProber.class);
 
-    /** Of more addresses, only those in doubt are probed fast. */
+    /**
+     * The address count up to which all addresses are probed at the fast rate. Above this count, only suspect addresses are.
+     */
     private static final int MANY = 8;
 
     /**
-     * Of still more none is: a connector would do nothing but probe whatever edge loses a packet.
+     * The address count above which fast health probing is disabled. Otherwise a connector would be constantly busy probing some edge that has lost a packet.
      */
     private static final int TOO_MANY = 64;
 
-    /** A program that says nothing for longer hangs, and nobody would know of any tunnel. */
+    /**
+     * The time without output after which fping is considered hung and is restarted.
+     */
     private static final long MUTE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final Pattern IN_VAIN =
@@ -51,10 +52,14 @@ public final class FpingProber implements Prober {
 
     private static final Pattern ROUND_TRIP = Pattern.compile(" bytes, (\\d+(?:\\.\\d+)?) ms");
 
-    /** How many times more rarely a busy machine asks many of pods' way. */
+    /**
+     * The factor by which an overloaded host slows down fast health probes to many addresses.
+     */
     private static final int SPARING = 4;
 
-    /** Answers that end a doubt. */
+    /**
+     * The number of replies after which an address is no longer suspect.
+     */
     private static final int PROVEN = 10;
 
     private final IpAddress source;
@@ -69,17 +74,27 @@ public final class FpingProber implements Prober {
     private SortedSet<IpAddress> asked = new TreeSet<>();
     private volatile @Nullable Run run;
 
-    /** What is asked, and so how often while all is well. */
+    /**
+     * The purpose of a prober, which determines its normal probe interval and timeout.
+     */
     public enum Use {
-        /** Whether a tunnel still carries: packets are lost until that is noticed. */
+        /**
+         * Checks that a tunnel is still healthy. Traffic is lost until a failure is detected.
+         */
         PATH(2_000, 250),
 
-        /** Whether one of several connectors does: another could carry at once. */
+        /**
+         * Checks each of several connectors frequently, because another connector could take over immediately.
+         */
         CONNECTOR(400, 250),
 
-        /** Whether packets of pods pass, beyond what the path's own probes show. */
+        /**
+         * Checks that pod traffic passes, which the probes of the tunnel itself do not show.
+         */
         HEALTH(15_000, 500),
-        /** The same within the cloud, where probes take no tunnel and cost next to nothing. */
+        /**
+         * Checks pod traffic within the cloud, where probes use no tunnel and are cheap.
+         */
         NEAR(500, 400);
 
         private final int periodMillis;
@@ -91,8 +106,7 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Of pods' way each probe has a process of its own, whose packets no firewall knows yet:
-         * one that lets pass only what it knows is closed to a pod that begins to talk.
+         * Returns whether each round of probes uses a new fping process, so that firewalls see a new flow. This detects a stateful firewall that passes only established flows and would block a pod's new connections.
          */
         private boolean isEachAnew() {
             return this == HEALTH;
@@ -105,8 +119,7 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * For an alert: as many probes as it has time for. Of a path two have timed out by when the
-         * relay has answered five times.
+         * Returns the fping options for one burst of fast probes. For path probes, the timeout is such that two probes have timed out by the time the relay has replied five times.
          */
         private List<String> fast(int periodMillis) {
             long periods = this == PATH ? 4 : 5;
@@ -117,24 +130,29 @@ public final class FpingProber implements Prober {
         }
     }
 
-    /** Told what became of each probe, by any thread. */
+    /**
+     * Receives the result of each probe. May be called from any thread.
+     */
     public interface Listener {
         void answered(IpAddress address);
 
-        /** The same, with how long the answer took. */
+        /**
+         * Reports a reply with its round-trip time in milliseconds.
+         */
         default void answered(IpAddress address, double millis) {
             answered(address);
         }
 
-        /** No answer came in time. */
+        /**
+         * Reports that a probe to the address timed out.
+         */
         default void missed(IpAddress address) {}
     }
 
     /**
-     * Probes from {@code source} with a TOS.
-     *
-     * @param commands run fping where packets are to come from
-     * @param alertness of all probers of the node
+     * Creates a prober that sends from {@code source} with the given IP TOS value.
+     * @param commands runs fping in the network namespace from which the probes are sent
+     * @param probeRate the probe rate shared by the node's probers
      */
     public FpingProber(
             Commands commands,
@@ -212,19 +230,25 @@ public final class FpingProber implements Prober {
         watch(new TreeSet<>(), new TreeSet<>());
     }
 
-    /** One set of addresses: one process after the other, or none while there is nothing to ask. */
+    /**
+     * The probing loop for one set of addresses. Runs one fping process after another, or none while there is nothing to probe.
+     */
     private final class Run {
         private final List<IpAddress> all;
         private final List<IpAddress> calmly;
         private final Set<IpAddress> answering = new HashSet<>();
 
-        /** How many probes were missed since the last answer. */
+        /**
+         * The number of lost probes for each address since its last reply.
+         */
         private final Map<IpAddress, Integer> lost = new HashMap<>();
 
         private final Set<IpAddress> doubted;
         private final Map<IpAddress, Integer> answers = new HashMap<>();
 
-        /** Of whom the process that runs has told anything. */
+        /**
+         * The addresses for which the current fping process has reported a result.
+         */
         private final Set<IpAddress> told = new HashSet<>();
 
         private final Set<IpAddress> prolonged = new HashSet<>();
@@ -246,7 +270,9 @@ public final class FpingProber implements Prober {
             wake();
         }
 
-        /** Has it look anew at how things are. */
+        /**
+         * Stops the current fping process, so that the loop re-evaluates what to probe and at which rate.
+         */
         void wake() {
             woken = true;
             var running = process;
@@ -280,8 +306,7 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Once for each doubt: it answers again, but what was lost before still counts, or it fell
-         * silent so late that nobody calls it dead yet.
+         * Returns whether fast probing should be extended for a suspect address, at most once per incident. This applies if the address replies again but its earlier losses still count, or if it has not lost enough probes to be considered down.
          */
         private boolean isUndecided(IpAddress address) {
             boolean undecided =
@@ -290,13 +315,17 @@ public final class FpingProber implements Prober {
             return undecided && prolonged.add(address);
         }
 
-        /** No path hangs on those of pods' way, and by the relay they cost a connector, too. */
+        /**
+         * Returns the fast probe interval. An overloaded host slows down health probes, because path selection does not depend on them and relayed probes also load a connector.
+         */
         private int fastMillis() {
             boolean spares = use == Use.HEALTH && all.size() > MANY && alertness.isSlowed();
             return (spares ? SPARING : 1) * alertness.periodMillis();
         }
 
-        /** Paths are compared with each other, so all of them are asked at one pace. */
+        /**
+         * Returns the addresses to probe at the fast rate. Paths are compared with each other, so path probes always use the same rate for all addresses.
+         */
         private List<IpAddress> inDoubt() {
             return use == Use.PATH || all.size() <= MANY
                     ? all
@@ -304,8 +333,8 @@ public final class FpingProber implements Prober {
         }
 
         /**
-         * Until the process ends; false when it did so without a word, and nobody ended it. All
-         * probers stop hurrying at once: one that goes on makes the others' addresses look silent.
+         * Runs one fping process and reads its output until it exits or must be replaced. All probers leave the fast rate together, because a prober that continued would make the other probers' addresses appear unresponsive.
+         * @return false if the process failed or exited by itself without any output
          */
         private boolean read(List<String> pace, List<IpAddress> addresses, boolean hurries) {
             boolean spoke = false;
@@ -329,7 +358,7 @@ public final class FpingProber implements Prober {
                 if (woken) {
                     return true;
                 }
-                LOG.atWarn().setCause(broken).log("fping failed, next try in a second");
+                LOG.atWarn().setCause(broken).log("fping failed; retrying in one second");
                 return false;
             } finally {
                 process = null;
@@ -341,13 +370,15 @@ public final class FpingProber implements Prober {
                 LockSupport.parkNanos(MUTE_NANOS / 10);
                 boolean mute = System.nanoTime() - heard > MUTE_NANOS;
                 if (started.equals(process) && (mute || clock.wasSet())) {
-                    LOG.warn("fping hangs, or the clock was set: another takes its place");
+                    LOG.warn("restarting fping because it is hung or the system clock was changed");
                     started.close();
                 }
             }
         }
 
-        /** A miss may come while others are in doubt already; nobody is woken by that. */
+        /**
+         * Returns whether this prober should be probing at the fast rate. The read loop polls this method, because a loss during an ongoing burst does not wake the prober.
+         */
         private boolean isHurryDue(boolean hurries) {
             return alertness.isAlert() && (hurries || !inDoubt().isEmpty());
         }
@@ -359,7 +390,7 @@ public final class FpingProber implements Prober {
                 answering.add(address);
                 listener.answered(address, roundTrip(line));
                 if (lost.remove(address) != null) {
-                    doubted.add(address); // It is back, which is worth more than one answer.
+                    doubted.add(address); // Confirm the recovery with more than one reply.
                     alertness.raise();
                 }
                 if (doubted.contains(address)
@@ -399,23 +430,28 @@ public final class FpingProber implements Prober {
         }
     }
 
-    /** The address that a line of fping's says answered, or null. */
+    /**
+     * Returns the address that replied according to a line of fping output, or null if the line is not a reply.
+     */
     static @Nullable IpAddress answering(String line) {
         return line.contains(" bytes, ") ? address(line) : null;
     }
 
-    /** In milliseconds, of a line that tells of an answer. */
+    /**
+     * Returns the round-trip time in milliseconds from a reply line of fping output, or 0 if the line has none.
+     */
     static double roundTrip(String line) {
         var said = ROUND_TRIP.matcher(line);
         return said.find() ? Double.parseDouble(said.group(1)) : 0;
     }
 
-    /** What fping(8) tells at its end of an address that it got no answer from. */
+    /**
+     * An address and its probe count from an fping(8) summary line that reports 100% loss.
+     */
     record Unsent(IpAddress address, int probes) {}
 
     /**
-     * Of a probe that the kernel takes none of, for there is no route or a firewall is in the way,
-     * fping(8) says nothing but that it was in vain, at its end.
+     * Parses an fping(8) summary line that reports 100% loss, or returns null for any other line. If the kernel cannot send a probe, because of a missing route or a firewall, fping reports the loss only in this summary.
      */
     static @Nullable Unsent unsent(String line) {
         var sum = IN_VAIN.matcher(line);
@@ -424,7 +460,9 @@ public final class FpingProber implements Prober {
                 : null;
     }
 
-    /** The address that a line of fping's says did not answer in time, or null. */
+    /**
+     * Returns the address that timed out according to a line of fping output, or null if the line is not a timeout.
+     */
     static @Nullable IpAddress missed(String line) {
         return line.contains(", timed out ") ? address(line) : null;
     }

@@ -17,7 +17,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Through NATs, and past firewalls that drop UDP, by this machine's sockets. */
+/**
+ * Implements STUN, UDP hole punching and TCP encapsulation with the host's sockets.
+ */
 public final class HostTraversal implements Traversal {
 
     private final int stunPort;
@@ -31,11 +33,10 @@ public final class HostTraversal implements Traversal {
     private @Nullable TcpEncapServer entrance;
 
     /**
-     * Opens nothing yet.
-     *
-     * @param stunPort equal on all nodes of a fabric
-     * @param reflected told by any thread
-     * @param faults told of a port that cannot be had
+     * Creates an instance that opens its sockets only when they are needed.
+     * @param stunPort the STUN port, which is the same on all nodes of a fabric
+     * @param onStunResult receives STUN results; may be called from any thread
+     * @param faults receives a fault for each port that cannot be opened
      */
     public HostTraversal(int stunPort, Consumer<StunResult> reflected, Faults faults) {
         this.stunPort = stunPort;
@@ -51,10 +52,10 @@ public final class HostTraversal implements Traversal {
             uplinks = errands.uplinks();
             doors.values().forEach(TcpEncapClient::endStreams);
         }
-        attempt("doors", "UDP port %d of loopback", OverTcp.PORT, () -> keep(errands.doors()));
+        attempt("doors", "loopback UDP port %d", OverTcp.PORT, () -> updateTcpClients(errands.doors()));
         attempt(
                 "tcp",
-                "TCP port %d, the Fabric's connectorTCPPort,",
+                "TCP port %d (the Fabric's connectorTCPPort)",
                 errands.tcpPort(),
                 () -> listen(errands.tcpPort()));
         attempt("holes", "UDP port %d", HostConfig.STAND_IN_PORT, () -> send(errands));
@@ -71,7 +72,7 @@ public final class HostTraversal implements Traversal {
         } catch (IOException taken) {
             faults.say(
                     part,
-                    "%s cannot be had (%s): end what holds it"
+                    "failed to open %s: %s; stop the process that is using the port"
                             .formatted(
                                     which.replace("%d", Integer.toString(port)),
                                     taken.getMessage()));
@@ -92,7 +93,7 @@ public final class HostTraversal implements Traversal {
         }
     }
 
-    private void keep(Map<IkeProbe, IkeProbe> wanted) throws IOException {
+    private void updateTcpClients(Map<IkeProbe, IkeProbe> wanted) throws IOException {
         Map.copyOf(doors)
                 .forEach((at, door) -> {
                     if (!door.leadsTo(wanted.get(at))) {

@@ -5,11 +5,12 @@ package io.selvedge.node.paths;
 import io.selvedge.paths.IkeProbe;
 
 /**
- * Asks IKE daemons, outside of any tunnel, whether they are there, and tells each answer. Who does
- * not answer is simply not heard of; whoever answers proves nothing but that packets come and go.
+ * Sends IKE probes outside any tunnel to check whether IKE daemons are reachable, and reports each reply to a listener. Timeouts are not reported. A reply is unauthenticated and shows only that packets pass in both directions.
  */
 public interface IkeProber extends AutoCloseable {
-    /** Asks once, and returns at once. */
+    /**
+     * Sends one IKE probe to the endpoint without waiting for the reply.
+     */
     void knock(IkeProbe door);
 
     @Override

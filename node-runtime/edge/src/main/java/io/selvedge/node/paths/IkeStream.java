@@ -15,20 +15,25 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * IKE and ESP in one TCP connection (RFC 9329, 3 and 4): after a prefix from who connects, each
- * datagram with its length before it. One thread may read while another writes.
+ * A TCP connection that transports IKE and ESP datagrams (RFC 9329, sections 3 and 4). The client first sends a fixed prefix, and each datagram is preceded by its length. One thread may read while another thread writes.
  */
 final class IkeStream implements Closeable {
-    /** More than a tunnel's datagram has; larger ones are dropped, or end the stream. */
+    /**
+     * The datagram size limit, which exceeds the size of any tunnel packet. An oversized outgoing datagram is dropped, and an oversized incoming datagram closes the connection.
+     */
     static final int DATAGRAM_MAX = 2_048;
 
-    /** Daemons ask each other every four seconds: a stream that is silent for longer is dead. */
+    /**
+     * The idle time after which the connection is considered broken. IKE daemons exchange liveness checks every four seconds.
+     */
     private static final int SILENT_MILLIS = 10_000;
 
     private static final int CONNECT_MILLIS = 3_000;
     private static final byte[] PREFIX = "IKETCP".getBytes(StandardCharsets.US_ASCII);
 
-    /** A stream that holds more only delays what the tunnel's own TCP would rather see lost. */
+    /**
+     * The size of the socket's send buffer. A larger buffer would only delay packets and hide congestion from the TCP connections inside the tunnel.
+     */
     private static final int UNSENT_MAX = 256 * 1024;
 
     private final Socket socket;
@@ -60,12 +65,14 @@ final class IkeStream implements Closeable {
     static IkeStream accepted(Socket socket) throws IOException {
         var stream = new IkeStream(socket);
         if (!Arrays.equals(stream.in.readNBytes(PREFIX.length), PREFIX)) {
-            throw new IOException("it does not begin as IKE in TCP does");
+            throw new IOException("the TCP connection does not start with the IKETCP prefix (RFC 9329)");
         }
         return stream;
     }
 
-    /** A keepalive, of one byte, is for NATs of UDP and left out. */
+    /**
+     * Writes one datagram. One-byte NAT keepalives are skipped, because only UDP needs them.
+     */
     void write(byte[] datagram, int length) throws IOException {
         if (length > 1 && length < DATAGRAM_MAX) {
             out.write(
@@ -76,11 +83,14 @@ final class IkeStream implements Closeable {
         }
     }
 
-    /** The next datagram; throws at the end. */
+    /**
+     * Blocks until the next datagram has been read, and returns it.
+     * @throws IOException if the connection is closed, times out or contains an invalid length
+     */
     ByteBuffer read() throws IOException {
         int length = in.readUnsignedShort() - Short.BYTES;
         if (length < 0 || length >= DATAGRAM_MAX) {
-            throw new IOException("no datagram has " + length + " bytes");
+            throw new IOException("invalid datagram length in the TCP stream: " + length + " bytes");
         }
         var datagram = new byte[length];
         in.readFully(datagram);

@@ -48,41 +48,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the paths of the plan that the machine holds: looks at associations and routes, and does
- * what the {@link PathLogic} wants. Used by one thread; {@link #look} blocks on the drivers, and
- * when it fails, looking again later is all there is to do.
+ * Reconciles the paths of the applied plan: reads the IKE SAs and routes, and executes the decisions of {@link PathLogic}. {@link #reconcile} blocks on the drivers, and the caller handles a failure by calling it again later. Not thread-safe.
  */
 public final class PathController implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PathController.class);
 
-    /** Ticks between two looks at the path routes when nobody is said to have changed them. */
+    /**
+     * The number of ticks between two reads of the path routes when no change has been reported.
+     */
     private static final int ROUTES_EVERY = 30;
 
-    /** Ticks between two questions to the IKE daemons while nothing happens. */
+    /**
+     * The number of ticks between two polls of the IKE daemons while the node is idle.
+     */
     private static final int DAEMONS_EVERY = 3;
 
-    /** Packets to one peer in a tick that are more than the fabric's own: pods talk. */
+    /**
+     * The number of packets per tick to one peer above which pods are assumed to be sending, because Selvedge's own traffic stays within this number.
+     */
     private static final int TALK = 3;
 
-    /** Makes a prober that probes from an address, with a TOS. */
+    /**
+     * Creates a prober that sends from a source address with an IP TOS value.
+     */
     @FunctionalInterface
     public interface Probers {
         Prober open(IpAddress source, int tos, FpingProber.Listener listener);
     }
 
-    /** Makes a knocker. */
+    /**
+     * Creates an IKE prober that reports replies to the given listener.
+     */
     @FunctionalInterface
     public interface Knockers {
         IkeProber open(Consumer<IkeProbe> answered);
     }
 
     /**
-     * What it works with.
-     *
-     * @param direct null on a connector, which has no peers but by the relay
-     * @param core told of every look, and when what the machine holds is worth one
-     * @param watchers make probers that compare connectors
-     * @param traversals make one that tells, on any thread, what reflectors answer
+     * The dependencies of the {@link PathController}.
+     * @param direct the IKE daemon for direct tunnels; null on a connector, which has only relay tunnels
+     * @param core receives the result of each reconciliation and reports of suspected drift
+     * @param connectorProbers creates the probers that compare connectors
+     * @param traversals creates the NAT traversal, given a listener for STUN results that may be called from any thread
      */
     public record Parts(
             IpsecBackend relay,
@@ -110,21 +117,25 @@ public final class PathController implements AutoCloseable {
     private final Set<Daemon> away = EnumSet.noneOf(Daemon.class);
     private int ticks;
 
-    /** The tick when the daemon of direct paths was last asked, and whether pods talked by then. */
+    /**
+     * The tick at which the daemon for direct tunnels was last polled.
+     */
     private int heard;
 
     private boolean talking;
 
-    /** Whether the look of this tick can be spared. */
+    /**
+     * Whether the reconciliation for the current tick can be skipped.
+     */
     private boolean sparing;
 
     private boolean hastened;
     private boolean settled;
 
     /**
-     * @param millis a clock that never jumps
-     * @param mailbox given tasks by any thread, has the one thread do them, and look soon after one
-     *     that says true
+     * Creates a controller that has no plan yet.
+     * @param millis a monotonic clock in milliseconds
+     * @param mailbox accepts tasks from any thread and runs them on the controller's thread; if a task returns true, {@link #reconcile} must be called soon
      */
     public PathController(Parts parts, LongSupplier millis, Consumer<BooleanSupplier> mailbox) {
         this.parts = parts;
@@ -136,22 +147,30 @@ public final class PathController implements AutoCloseable {
                 parts.traversals().apply(seen -> mailbox.accept(() -> logic.reflected(seen)));
     }
 
-    /** The plan whose paths are kept; null before the first. */
+    /**
+     * Returns the plan whose paths are reconciled, or null before the first plan.
+     */
     public @Nullable Plan plan() {
         return plan;
     }
 
-    /** How each peer is reached, as of the last look, by the peer's name. */
+    /**
+     * Returns the path to each peer as of the last reconciliation, by peer name.
+     */
     public SortedMap<String, PeerPath> paths() {
         return logic.paths();
     }
 
-    /** Whether it compares connectors, and so has news that cannot wait. */
+    /**
+     * Returns whether the node is comparing several connectors, in which case reconciliation must not be delayed.
+     */
     public boolean isComparing() {
         return probes.isComparing();
     }
 
-    /** Takes over a plan that the machine holds; true when it is another one. */
+    /**
+     * Sets the plan that has been applied to the host, and returns whether it differs from the previous plan.
+     */
     public boolean keep(Plan next) {
         if (next.equals(plan)) {
             return false;
@@ -161,12 +180,16 @@ public final class PathController implements AutoCloseable {
         return true;
     }
 
-    /** Has the next look ask the machine for the routes, for somebody may have changed them. */
+    /**
+     * Makes the next reconciliation read the routes from the kernel again, because another program may have changed them.
+     */
     public void doubt() {
         routes = null;
     }
 
-    /** Has a direct path that still carries probed at once: its other end has left it. */
+    /**
+     * Probes the direct path to a peer immediately if the path is still in use here. Called when the peer has abandoned that path.
+     */
     public void doubt(Subject peer) {
         var planned = plan == null ? null : plan.peers().get(peer);
         if (planned != null && logic.isCarried(planned)) {
@@ -174,23 +197,31 @@ public final class PathController implements AutoCloseable {
         }
     }
 
-    /** Notes the largest packet that passes to a peer; the next look makes the routes so. */
+    /**
+     * Sets the path MTU to a peer, in bytes, or removes the limit if {@code mtu} is 0. The next reconciliation updates the routes.
+     */
     public void limit(IpAddress peer, int mtu) {
         logic.limit(peer, mtu);
     }
 
-    /** Notes what became of a probe of a connector's pods. */
+    /**
+     * Records the result of a health probe to the pod network behind a connector.
+     */
     public void podsProbed(IpAddress connector, boolean answered) {
         logic.podsProbed(connector, answered, millis.getAsLong());
         hastened |= !answered;
     }
 
-    /** Has the next tick look whatever is known: something happened, and nobody had the time. */
+    /**
+     * Forces a reconciliation at the next tick, for an event that could not be handled immediately.
+     */
     public void hasten() {
         hastened = true;
     }
 
-    /** Says that a second went by. */
+    /**
+     * Advances the controller's timers. Must be called once per second.
+     */
     public void tick() {
         if (++ticks % ROUTES_EVERY == 0) {
             doubt();
@@ -199,7 +230,9 @@ public final class PathController implements AutoCloseable {
         probes.tick();
     }
 
-    /** Looks at everything, and does what is to be done; at rest, not at each tick. */
+    /**
+     * Reads the IKE SAs and routes and applies the necessary changes. While the node is idle, the calls for some ticks are skipped.
+     */
     public void look() throws IOException {
         boolean spared = sparing && routes != null;
         sparing = false;
@@ -207,7 +240,7 @@ public final class PathController implements AutoCloseable {
             return;
         }
         hastened = false;
-        var current = Objects.requireNonNull(plan, "no plan to keep yet");
+        var current = Objects.requireNonNull(plan, "cannot reconcile paths before a plan is set");
         try {
             var observed = observe().adoptedBy(current);
             var steps = logic.step(current, observed, millis.getAsLong());
@@ -265,8 +298,7 @@ public final class PathController implements AutoCloseable {
     }
 
     /**
-     * Nobody talks but the fabric itself, and no prober is in a hurry: a tunnel that ends says so
-     * itself, and asking costs a millisecond of processor time at both ends.
+     * Returns whether the node is idle: all paths are up, pods send no traffic, and no prober runs at the fast rate. Polls can then be skipped, because the daemon reports deleted tunnels by itself and each poll costs a millisecond of CPU time in both processes.
      */
     private boolean isCalm() {
         return parts.direct() != null
@@ -299,8 +331,7 @@ public final class PathController implements AutoCloseable {
     }
 
     /**
-     * Of a daemon that does not answer, what it said last: whether packets pass, probes tell. The
-     * paths of the other one are seen to meanwhile, and the machine's driver says what is wrong.
+     * Returns the IKE SAs of a daemon, or its last known SAs if the daemon does not respond. Probes still show whether packets pass, the other daemon's paths are still reconciled, and the host's IPsec driver reports the fault.
      */
     private List<IkeSa> associations(Daemon daemon, @Nullable IpsecBackend backend)
             throws IOException {
@@ -325,7 +356,7 @@ public final class PathController implements AutoCloseable {
 
     private void isAway(Daemon daemon, IOException why) {
         if (away.add(daemon)) {
-            LOG.atWarn().log("the {} IKE daemon does nothing: {}", daemon, why.getMessage());
+            LOG.atWarn().log("the {} IKE daemon is unavailable: {}", daemon, why.getMessage());
             parts.core().accept(new NodeInput.MachineDoubted());
         }
     }
@@ -342,7 +373,7 @@ public final class PathController implements AutoCloseable {
         LOG.atInfo()
                 .addKeyValue("cause", cause)
                 .addKeyValue("left", steps.left())
-                .log("routes of paths: add {}, remove {}", added, diff.remove());
+                .log("updating path routes: add {}, remove {}", added, diff.remove());
         var driver = parts.routes();
         parts.ledger().note(driver.name(), diff.size(), cause, parts.clock().instant());
         routes = null;

@@ -22,11 +22,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The probes and knocks that a {@link PathLogic} wants, of whose answers it is told. Used by the
- * thread of its {@link PathController}.
+ * Sends the path probes and IKE probes that {@link PathLogic} requests, and passes the results back to it. Used only by the thread of the owning {@link PathController}.
  */
 final class PathProbes implements AutoCloseable {
-    /** Knocks at a door in a second: one of two is answered soon, also where much is lost. */
+    /**
+     * The number of IKE probes sent to each endpoint per second, so that a reply arrives soon even on a lossy link.
+     */
     private static final int KNOCKS = 2;
 
     private final PathController.Parts parts;
@@ -63,14 +64,18 @@ final class PathProbes implements AutoCloseable {
         probe(next);
     }
 
-    /** Has these direct paths probed at once. */
+    /**
+     * Probes the direct paths to the given peers immediately at the fast rate.
+     */
     void doubt(SortedSet<IpAddress> peers) {
         if (directProber != null && !peers.isEmpty()) {
             directProber.doubt(peers);
         }
     }
 
-    /** Says that a second went by. */
+    /**
+     * Sends the next round of IKE probes. Must be called once per second.
+     */
     void tick() {
         answers = 0;
         knocks.forEach(this::knock);
@@ -80,7 +85,9 @@ final class PathProbes implements AutoCloseable {
         return watcher != null;
     }
 
-    /** Nobody is in doubt, and no prober in a hurry. */
+    /**
+     * Returns whether no peer is suspect and no prober runs at the fast rate.
+     */
     boolean isCalm() {
         return silent.isEmpty() && knocks.isEmpty() && answers <= logic.paths().size();
     }
@@ -93,7 +100,9 @@ final class PathProbes implements AutoCloseable {
                 .forEach(Prober::close);
     }
 
-    /** A tunnel that answers nothing is asked for answers, in it and beside it. */
+    /**
+     * Updates the probers from a decision. An unresponsive peer is probed both through its tunnel and outside it with IKE probes.
+     */
     void suspect(PathDecision steps, Plan current) {
         steps.knocks().stream().filter(door -> !knocks.contains(door)).forEach(this::knock);
         knocks = steps.knocks();
@@ -113,8 +122,7 @@ final class PathProbes implements AutoCloseable {
     }
 
     /**
-     * Probes are for choosing between two ways: the relay is asked when a direct path is amiss, or
-     * when it is silent itself.
+     * Updates the addresses that are probed to choose between direct paths and the relay. The relay is probed only while a direct path is suspect or the relay itself is unresponsive.
      */
     private void probe(Plan next) {
         var source = next.ownAddress();
@@ -138,13 +146,17 @@ final class PathProbes implements AutoCloseable {
         }
     }
 
-    /** The next look makes of it what is to be made. */
+    /**
+     * Records an IKE probe reply. Returns false because the reply can wait for the next regular reconciliation.
+     */
     private boolean answered(IkeProbe door) {
         logic.answered(door, millis.getAsLong());
         return false;
     }
 
-    /** True when it may change a path. */
+    /**
+     * Records a path probe reply and returns whether it may change a path.
+     */
     private boolean answered(IpAddress address) {
         long now = millis.getAsLong();
         answers++;
@@ -166,7 +178,9 @@ final class PathProbes implements AutoCloseable {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Hears what becomes of the probes by which a direct path is compared with the relay. */
+    /**
+     * Receives the results of the probes that compare direct paths with the relay.
+     */
     private final class Probing implements FpingProber.Listener {
         @Override
         public void answered(IpAddress address) {
@@ -182,7 +196,9 @@ final class PathProbes implements AutoCloseable {
         }
     }
 
-    /** Hears what becomes of the probes by which connectors are compared. */
+    /**
+     * Receives the results of the probes that compare connectors with each other.
+     */
     private final class Watching implements FpingProber.Listener {
         @Override
         public void answered(IpAddress connector) {

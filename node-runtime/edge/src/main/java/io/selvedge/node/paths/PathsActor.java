@@ -25,38 +25,55 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shell around {@link PathController}: lets it look on every event of the IKE daemon, on every
- * answer of a probe that may change something, and every second. Runs on a thread of its own, with
- * an IPsec backend of its own.
+ * Runs the {@link PathController}. Triggers a reconciliation on every IKE daemon event, on every probe reply that may change a path, and once per second. The actor has its own thread and its own IPsec backend.
  */
 public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private static final Logger LOG = LoggerFactory.getLogger(PathsActor.class);
     private static final Duration TICK = Duration.ofSeconds(1);
 
-    /** Peers of which a look costs less than waiting for it does, however busy the machine. */
+    /**
+     * The peer count up to which events are reconciled immediately even on an overloaded host, because the reconciliation is cheap.
+     */
     private static final int FEW = 4;
 
+/**
+     * A message that the {@link PathsActor} accepts.
+     */
     public sealed interface Command {}
 
-    /** The machine holds this plan now: keep its paths. */
+    /**
+     * Reports that a plan has been applied to the host, so that its paths must be reconciled.
+     */
     public record Keep(Plan plan) implements Command {}
 
-    /** Somebody else may have changed the routes of paths. */
+    /**
+     * Requests that the path routes be read again, because another program may have changed them.
+     */
     public record Doubt() implements Command {}
 
-    /** The direct path to a peer may be dead. */
+    /**
+     * Requests an immediate probe of the direct path to a peer, because the path may be down.
+     */
     public record DoubtPath(Subject peer) implements Command {}
 
-    /** Larger packets than these do not pass to a peer; 0 when all do. */
+    /**
+     * Sets the path MTU to a peer, in bytes. A value of 0 removes the limit.
+     */
     public record Limit(IpAddress peer, int mtu) implements Command {}
 
-    /** What became of a probe of a connector's pods. */
+    /**
+     * Reports the result of a health probe to the pod network behind a connector.
+     */
     public record PodsProbed(IpAddress connector, boolean answered) implements Command {}
 
-    /** An answer came; its task says whether that is worth a look. */
+    /**
+     * Delivers a probe result as a task that returns whether a reconciliation is needed.
+     */
     private record Answered(BooleanSupplier task) implements Command {}
 
-    /** Something is worth a look. */
+    /**
+     * Requests a reconciliation.
+     */
     private record Look() implements Command {}
 
     private record Tick() implements Command {}
@@ -68,7 +85,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     private final boolean connector;
     private final SaPollThrottle pace = new SaPollThrottle();
 
-    /** Whether a look waits in the mailbox: however much happens, one is enough. */
+    /**
+     * Whether a reconciliation request is already queued, so that a burst of events causes only one reconciliation.
+     */
     private final AtomicBoolean due = new AtomicBoolean();
 
     private PathsActor(
@@ -93,9 +112,8 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
     }
 
     /**
-     * Keeps paths.
-     *
-     * @param busy whether the machine has more to do than it can: then one a second has to do
+     * Creates the behavior of the actor that reconciles paths.
+     * @param busy reports whether the host is overloaded, in which case paths are reconciled only once per second
      */
     public static Behavior<Command> create(
             PathController.Parts parts, StatusRegistry board, BooleanSupplier busy) {
@@ -120,7 +138,9 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
                 .build();
     }
 
-    /** Any thread may call. */
+    /**
+     * Queues a reconciliation unless a request is already queued. May be called from any thread.
+     */
     private void lookSoon() {
         if (due.compareAndSet(false, true)) {
             self.tell(new Look());
@@ -129,7 +149,8 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
 
     private Behavior<Command> onLook() {
         if (!pace.isDue(SteadyClock.nowMillis())) {
-            return this; // It stays due, so nothing asks again before the next tick.
+            return this; // The request stays pending, so no new request is queued before the next
+                         // tick.
         }
         if (keeper.paths().size() > FEW && !keeper.isComparing() && busy.getAsBoolean()) {
             keeper.hasten();
@@ -183,7 +204,7 @@ public final class PathsActor extends AbstractBehavior<PathsActor.Command> {
             board.faults().clear("paths");
         } catch (IOException failed) {
             seen = false;
-            LOG.debug("paths are not seen to; next try in a second", failed);
+            LOG.debug("failed to reconcile paths; retrying in one second", failed);
             board.faults().say("paths", failed.getMessage());
         }
         var paths = keeper.paths();

@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** How many probes were answered, and how many lost, by their use. Thread-safe. */
+/**
+ * Counts answered and lost probes for each probe purpose. Thread-safe.
+ */
 public final class ProbeCounts {
     private final Map<Use, Count> counts = new EnumMap<>(Use.class);
 
@@ -24,13 +26,17 @@ public final class ProbeCounts {
         }
     }
 
-    /** Takes a count. */
+    /**
+     * Receives the value of one probe counter, identified by purpose and result.
+     */
     @FunctionalInterface
     public interface Reader {
         void read(String use, String result, long count);
     }
 
-    /** Counts what a listener is told. */
+    /**
+     * Returns a listener that counts each probe result and then forwards it to {@code listener}.
+     */
     public Listener counting(Use use, Listener listener) {
         var count = Objects.requireNonNull(counts.get(use));
         return new Listener() {
@@ -53,6 +59,9 @@ public final class ProbeCounts {
         };
     }
 
+/**
+     * Passes the current value of each counter to {@code reader}.
+     */
     public void forEach(Reader reader) {
         counts.forEach((use, count) -> {
             var name = EnumNames.lower(use);

@@ -9,29 +9,33 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * How fast a node's probers probe: calmly while all that answered goes on answering, and fast for a
- * moment after a probe was missed or there is a new path to prove. Thread-safe.
+ * Controls the probe rate of a node's probers. Probers normally run at a slow rate, and switch to fast mode for a short time after a probe is lost or when a new path must be verified. Thread-safe.
  */
 public final class ProbeRate {
-    /** Between two probes of an address: fast, and where nobody has the time for that. */
+    /**
+     * The interval between two probes of an address in fast mode. An overloaded host uses at least {@link #PERIOD_MILLIS_BUSY}.
+     */
     private static final int PERIOD_MILLIS = 80;
 
     private static final int PERIOD_MILLIS_BUSY = 400;
 
     /**
-     * Between any two probes of a busy node, however many peers it has; each is asked at least so
-     * often.
+     * The minimum interval between any two fast probes on an overloaded host. The resulting interval per address is capped at {@link #PERIOD_MILLIS_MAX}.
      */
     private static final int GAP_MILLIS_BUSY = 40;
 
     private static final int PERIOD_MILLIS_MAX = 1_500;
 
-    /** Enough probes to tell a path that fell from a probe that was lost. */
+    /**
+     * The number of probes per address in one fast burst, which is enough to distinguish a failed path from a single lost probe.
+     */
     static final int PROBES = 25;
 
     static final long ALERT_MILLIS = PROBES * PERIOD_MILLIS;
 
-    /** The same where alerts follow each other, as on a path slower than a calm probe waits. */
+    /**
+     * The maximum duration of fast mode. The duration doubles when fast mode is triggered repeatedly, as on a path whose latency exceeds the normal probe timeout.
+     */
     static final long ALERT_MILLIS_MAX = 60_000;
 
     private final LongSupplier millis;
@@ -44,10 +48,9 @@ public final class ProbeRate {
     private int addresses;
 
     /**
-     * With a clock that never jumps.
-     *
-     * @param busy whether this machine has more to do than it can: probes would only add to what
-     *     delays their answers
+     * Creates a rate controller that starts at the slow rate.
+     * @param millis a monotonic clock in milliseconds
+     * @param busy reports whether the host is overloaded, in which case fast probes are slowed down because they would further delay the replies
      */
     public ProbeRate(LongSupplier millis, BooleanSupplier busy) {
         this.millis = millis;
@@ -55,28 +58,36 @@ public final class ProbeRate {
     }
 
     /**
-     * Between two probes of an address in this alert, for all probers: their answers are compared.
+     * Returns the interval in milliseconds between two probes of an address in the current fast mode. All probers use the same interval, because their replies are compared.
      */
     public synchronized int periodMillis() {
         return period;
     }
 
-    /** Whether this alert began on a busy machine. */
+    /**
+     * Returns whether the current fast mode uses a longer interval because the host was overloaded when it started.
+     */
     synchronized boolean isSlowed() {
         return period > PERIOD_MILLIS;
     }
 
-    /** Notes that a prober watches so many addresses more, or fewer. */
+    /**
+     * Adjusts the total number of probed addresses by {@code delta}, which may be negative.
+     */
     synchronized void count(int more) {
         addresses += more;
     }
 
-    /** Has it run when probing gets fast; that it may be calm again, a prober asks. */
+    /**
+     * Registers a callback that runs when fast mode starts. There is no callback for the end of fast mode; probers poll {@link #isFast}.
+     */
     public void onAlert(Runnable prober) {
         probers.add(prober);
     }
 
-    /** No longer has it run. */
+    /**
+     * Removes a callback that was registered with {@link #addListener}.
+     */
     public void forget(Runnable prober) {
         probers.remove(prober);
     }
@@ -85,7 +96,9 @@ public final class ProbeRate {
         return ever && millis.getAsLong() < until;
     }
 
-    /** Has all of them probe fast for a moment. */
+    /**
+     * Switches all probers to fast mode for a short time, unless fast mode is already active.
+     */
     public void raise() {
         if (begin()) {
             probers.forEach(Runnable::run);

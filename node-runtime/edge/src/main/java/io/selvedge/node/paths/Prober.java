@@ -6,18 +6,18 @@ import io.selvedge.model.IpAddress;
 import java.util.SortedSet;
 
 /**
- * Asks addresses for ICMP echoes, seldom while all is well and fast while something is amiss, and
- * tells each answer.
+ * Sends ICMP echo requests to a set of addresses and reports each reply. Probes are infrequent while all addresses reply, and fast while a failure is suspected.
  */
 public interface Prober extends AutoCloseable {
     /**
-     * What to probe from now on; the same again changes nothing.
-     *
-     * @param asked those of the addresses that are probed also while all is well
+     * Sets the addresses to probe. Calling this method again with the same addresses has no effect.
+     * @param continuous the subset of the addresses that is probed even when no failure is suspected
      */
     void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> asked);
 
-    /** Has some of them probed fast for a moment. */
+    /**
+     * Probes the given addresses at the fast rate for a short time.
+     */
     void doubt(SortedSet<IpAddress> addresses);
 
     @Override

@@ -3,15 +3,17 @@
 package io.selvedge.node.paths;
 
 /**
- * Spaces the looks of a connector with many peers: to list its associations costs the IKE daemon
- * the square of their number, in the very minutes when it has them all to make. Owned by one
- * thread; times are milliseconds of a clock that never jumps.
+ * Rate-limits the polling of IKE SAs on a connector with many peers. The IKE daemon's cost for listing SAs is quadratic in their number, and polls are most frequent while the daemon is busy establishing them. Not thread-safe. Times are milliseconds on a monotonic clock.
  */
 final class SaPollThrottle {
-    /** Of fewer, a look takes some hundredths of a second. */
+    /**
+     * The number of tunnels at which throttling starts. With fewer tunnels, a poll takes only tens of milliseconds.
+     */
     private static final int MANY = 256;
 
-    /** A pause is so many times as long as the look before it took. */
+    /**
+     * The pause after a poll, as a multiple of the poll's duration.
+     */
     private static final int REST = 9;
 
     private static final long PAUSE_MAX_MILLIS = 10_000;
@@ -23,7 +25,8 @@ final class SaPollThrottle {
     }
 
     /**
-     * @param standing how many tunnels it has found
+     * Records a completed poll and schedules the next poll.
+     * @param established the number of established tunnels that the poll found
      */
     void looked(long standing, long from, long until) {
         due = standing < MANY ? until : until + Math.min(REST * (until - from), PAUSE_MAX_MILLIS);

@@ -22,24 +22,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends as if from the port of the direct tunnels' daemon, so that a NAT takes the datagrams for
- * the daemon's own. That shares its socket with nobody: our filter turns {@link
- * HostConfig#STAND_IN_PORT} into its port, and back for the answers. Used by one thread.
+ * Sends STUN requests and hole punching datagrams that appear to come from the IKE daemon for direct tunnels, so that they use the daemon's NAT mapping. The daemon cannot share its socket, so Selvedge's nftables rules translate {@link HostConfig#STAND_IN_PORT} to the daemon's port, and back for the responses. Not thread-safe.
  */
 final class SharedPort implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SharedPort.class);
 
-    /** What every IKE daemon ignores (RFC 3948, 2.3). */
+    /**
+     * A NAT keepalive packet, which every IKE daemon ignores (RFC 3948, 2.3).
+     */
     private static final byte[] KEEPALIVE = {(byte) 0xff};
 
     private final DatagramChannel channel;
     private final SecureRandom random = new SecureRandom();
 
-    /** By who was asked last, the id that its answer will have. */
+    /**
+     * The transaction id of the pending request to each STUN server.
+     */
     private final Map<IpAddress, Bytes> awaited = new ConcurrentHashMap<>();
 
     /**
-     * @param told of each answer, by a thread of its own
+     * Opens the socket on the given UDP port.
+     * @param onResult receives each STUN result, on the socket's own thread
      */
     SharedPort(int port, Consumer<StunResult> told) throws IOException {
         this.channel = UdpChannels.bound(new InetSocketAddress(port));
@@ -60,12 +63,16 @@ final class SharedPort implements Closeable {
                 });
     }
 
-    /** Opens the NAT before this node for what comes from there. */
+    /**
+     * Sends a datagram that opens this node's NAT for packets from the given endpoint.
+     */
     void punch(IkeProbe to) {
         send(ByteBuffer.wrap(KEEPALIVE), to);
     }
 
-    /** Asks STUN servers, and returns at once; earlier questions count no more. */
+    /**
+     * Sends a binding request to each STUN server without waiting for the responses. Responses to earlier requests are ignored from now on.
+     */
     void ask(Collection<IpAddress> reflectors, int port) {
         awaited.clear();
         for (var reflector : reflectors) {
@@ -80,7 +87,7 @@ final class SharedPort implements Closeable {
         try {
             channel.send(datagram, UdpChannels.of(to));
         } catch (IOException cut) {
-            LOG.atDebug().setCause(cut).log("nothing sent to {}", to);
+            LOG.atDebug().setCause(cut).log("failed to send a datagram to {}", to);
         }
     }
 

@@ -9,9 +9,13 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Binding requests and their answers, for IPv4 (RFC 8489, 5 and 14.2). */
+/**
+ * Encodes and decodes STUN binding requests and responses for IPv4 (RFC 8489, sections 5 and 14.2).
+ */
 final class StunMessage {
-    /** More than any of ours has. */
+    /**
+     * The size of the receive buffer, which exceeds the size of any STUN message that Selvedge sends.
+     */
     static final int SIZE_MAX = 256;
 
     static final int ID_SIZE = 12;
@@ -37,7 +41,9 @@ final class StunMessage {
                 .flip();
     }
 
-    /** Tells who asks from where he comes; null for what is no request. */
+    /**
+     * Builds the response that reports the requester's source address and port. Returns null if the message is not a binding request from an IPv4 address.
+     */
     static @Nullable ByteBuffer answer(byte[] request, InetSocketAddress from) {
         var address = from.getAddress().getAddress();
         if (!is(REQUEST, request) || address.length != Integer.BYTES) {
@@ -56,7 +62,9 @@ final class StunMessage {
                 .flip();
     }
 
-    /** What the answer to the request of this id says; null for anything else. */
+    /**
+     * Parses the response to the request with the given transaction id. Returns null for any other message.
+     */
     static @Nullable StunResult read(byte[] answer, byte[] id, IpAddress reflector) {
         if (!is(SUCCESS, answer) || !Arrays.equals(answer, ID_AT, HEADER, id, 0, ID_SIZE)) {
             return null;

@@ -17,8 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells nodes from where their datagrams come (RFC 8489). Answers none but those to whom a tunnel
- * stands, and listens only where such a one came to. Used by one thread.
+ * A STUN server (RFC 8489) that reports to nodes the external address and port of their datagrams. It responds only to peers that have an established tunnel, and listens only on the local addresses that those tunnels use. Not thread-safe.
  */
 final class StunServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StunServer.class);
@@ -33,7 +32,8 @@ final class StunServer implements AutoCloseable {
     }
 
     /**
-     * @param wanted by the address of each who may ask, the own one that it asks at
+     * Sets the allowed clients, and opens or closes sockets to match.
+     * @param allowed the source address of each allowed client, mapped to the local address that serves it
      */
     void answer(Map<IpAddress, IpAddress> wanted) {
         askers = wanted;
@@ -59,7 +59,7 @@ final class StunServer implements AutoCloseable {
         } catch (IOException taken) {
             if (refused.add(own)) {
                 LOG.warn(
-                        "UDP port {} of {} cannot be had ({}): nodes behind NAT learn their mappings elsewhere, or stay on the relay",
+                        "failed to open STUN port {} on {}: {}; nodes behind NAT" + " will use another STUN server or stay on the relay",
                         port,
                         own,
                         taken.getMessage());
@@ -75,7 +75,7 @@ final class StunServer implements AutoCloseable {
                 channel.send(answer, from);
             }
         } catch (IOException cut) {
-            LOG.atDebug().setCause(cut).log("no answer to {}", from);
+            LOG.atDebug().setCause(cut).log("failed to send a STUN response to {}", from);
         }
     }
 

@@ -21,19 +21,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A UDP port on loopback whose datagrams go to a connector by TCP, and whose answers come back
- * (N17). Each sender has a stream of its own, from its first datagram until that falls silent; what
- * finds no stream, or no room before it, is lost as any datagram may be.
+ * Forwards datagrams from a loopback UDP port to a connector over TCP (RFC 9329), and forwards the replies back. Each sender gets its own TCP connection, which lasts from its first datagram until the connection times out. Datagrams are dropped if there is no connection or the queue is full.
  */
 final class TcpEncapClient implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpEncapClient.class);
 
-    /** The daemon's two ports, and who knocks. */
+    /**
+     * The maximum number of concurrent senders, which allows for the IKE daemon's two ports and the IKE probers.
+     */
     private static final int SENDERS_MAX = 8;
 
     private static final int WAITING_MAX = 256;
 
-    /** After a stream that did not come about. */
+    /**
+     * The delay before reconnecting after a TCP connection has failed.
+     */
     private static final Duration PAUSE = Duration.ofSeconds(1);
 
     private final DatagramChannel door;
@@ -44,7 +46,7 @@ final class TcpEncapClient implements Closeable {
     TcpEncapClient(IkeProbe at, IkeProbe connector) throws IOException {
         this.door = UdpChannels.bound(UdpChannels.of(at));
         this.connector = connector;
-        DatagramListener.start(door, "ike-door", IkeStream.DATAGRAM_MAX, this::received);
+        DatagramListener.start(door, "ike-tcp-client", IkeStream.DATAGRAM_MAX, this::received);
     }
 
     boolean leadsTo(@Nullable IkeProbe place) {
@@ -56,7 +58,7 @@ final class TcpEncapClient implements Closeable {
         if (queue == null && waiting.size() < SENDERS_MAX) {
             var fresh = new ArrayBlockingQueue<Bytes>(WAITING_MAX);
             waiting.put(from, fresh);
-            Thread.ofVirtual().name("ike-door-in").start(() -> carry(from, fresh));
+            Thread.ofVirtual().name("ike-tcp-client-in").start(() -> carry(from, fresh));
             queue = fresh;
         }
         if (queue != null) {
@@ -67,7 +69,7 @@ final class TcpEncapClient implements Closeable {
     private void carry(InetSocketAddress sender, BlockingQueue<Bytes> queue) {
         try (var stream = IkeStream.connect(UdpChannels.of(connector))) {
             streams.add(stream);
-            var writer = Thread.ofVirtual().name("ike-door-out").start(() -> write(queue, stream));
+            var writer = Thread.ofVirtual().name("ike-tcp-client-out").start(() -> write(queue, stream));
             try {
                 while (door.isOpen()) {
                     door.send(stream.read(), sender);
@@ -77,7 +79,7 @@ final class TcpEncapClient implements Closeable {
                 streams.remove(stream);
             }
         } catch (IOException ended) {
-            LOG.atDebug().log("no stream to {}: {}", connector, ended.getMessage());
+            LOG.atDebug().log("TCP connection to {} failed: {}", connector, ended.getMessage());
             LockSupport.parkNanos(PAUSE.toNanos());
         } finally {
             waiting.remove(sender);
@@ -91,11 +93,13 @@ final class TcpEncapClient implements Closeable {
                 stream.write(datagram.toArray(), datagram.size());
             }
         } catch (IOException | InterruptedException ended) {
-            LOG.atTrace().log("a stream takes no more: {}", ended.getMessage());
+            LOG.atTrace().log("stopped writing to a TCP connection: {}", ended.getMessage());
         }
     }
 
-    /** A stream keeps the uplink that it began by; the next ones go as the routes lead now. */
+    /**
+     * Closes all TCP connections. A connection stays on the uplink on which it was opened, whereas new connections follow the current routes.
+     */
     void endStreams() {
         streams.forEach(IkeStream::close);
     }

@@ -23,23 +23,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where a connector takes tunnels in TCP (N17), and hands their datagrams to its IKE daemon. Who
- * comes is authenticated by that, as ever; until it sends him ESP he has a place among few, which
- * newer ones take from him.
+ * Accepts TCP-encapsulated tunnels (RFC 9329) on a connector and forwards their datagrams to the local IKE daemon, which authenticates clients as usual. A client counts as unauthenticated until the daemon sends ESP to it. The number of unauthenticated connections is limited, and a new connection evicts the oldest.
  */
 final class TcpEncapServer implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(TcpEncapServer.class);
 
     private static final int UNPROVEN_MAX = 1_024;
 
-    /** Of one address, or one /64: many nodes may stand behind it. */
+    /**
+     * The maximum number of unauthenticated connections from one IPv4 address or IPv6 /64. The limit allows for many nodes behind one NAT.
+     */
     static final int UNPROVEN_OF_ONE_MAX = 128;
 
     private final ServerSocket server;
     private final InetSocketAddress daemon;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
 
-    /** The oldest first, each with where it comes from. */
+    /**
+     * The unauthenticated connections and their source prefixes, oldest first.
+     */
     private final SequencedMap<Socket, Cidr> unproven = new LinkedHashMap<>();
 
     TcpEncapServer(int port, int daemonPort) throws IOException {
@@ -61,7 +63,7 @@ final class TcpEncapServer implements Closeable {
                 Thread.ofVirtual().name("ike-tcp-in").start(() -> serve(socket));
 
             } catch (IOException failed) {
-                LOG.atDebug().setCause(failed).log("nobody accepted");
+                LOG.atDebug().setCause(failed).log("failed to accept a TCP connection");
                 LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
             }
         }
@@ -99,7 +101,7 @@ final class TcpEncapServer implements Closeable {
             }
         } catch (IOException ended) {
             LOG.atDebug().log(
-                    "a stream from {} has ended: {}", socket.getInetAddress(), ended.getMessage());
+                    "TCP connection from {} closed: {}", socket.getInetAddress(), ended.getMessage());
         } finally {
             sockets.remove(socket);
             release(socket);
@@ -107,8 +109,7 @@ final class TcpEncapServer implements Closeable {
     }
 
     /**
-     * Another one for each address that comes, so that the daemon's limits by address still tell
-     * them apart.
+     * Returns a loopback source address derived from the client's address, so that the IKE daemon's per-address limits still distinguish clients.
      */
     private static InetSocketAddress source(Socket socket) throws IOException {
         int hash = socket.getInetAddress().hashCode();
@@ -123,7 +124,8 @@ final class TcpEncapServer implements Closeable {
         try (stream) {
             while (udp.isOpen()) {
                 int length = udp.read(datagram.clear());
-                // IKE begins with four zeros, and ESP never does (RFC 3948, 2.2).
+                // An IKE message starts with four zero bytes, and an ESP packet never does (RFC
+                // 3948, 2.2).
                 if (!proven && length > Integer.BYTES && datagram.getInt(0) != 0) {
                     proven = true;
                     release(socket);
@@ -131,7 +133,7 @@ final class TcpEncapServer implements Closeable {
                 stream.write(datagram.array(), length);
             }
         } catch (IOException ended) {
-            LOG.atTrace().log("a stream takes no more: {}", ended.getMessage());
+            LOG.atTrace().log("stopped writing to a TCP connection: {}", ended.getMessage());
         }
     }
 

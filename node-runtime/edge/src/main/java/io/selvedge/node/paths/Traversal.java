@@ -4,12 +4,13 @@ package io.selvedge.node.paths;
 
 import io.selvedge.paths.NatTraversalActions;
 
-/** What a node does outside of its tunnels, so that they come to stand. Used by one thread. */
+/**
+ * Performs the NAT traversal and TCP encapsulation that a node needs to establish its tunnels. Not thread-safe.
+ */
 @FunctionalInterface
 public interface Traversal extends AutoCloseable {
     /**
-     * Does what is to be done now, and keeps what is to stand; what fails is tried at the next
-     * call.
+     * Sends the requested datagrams and opens or closes sockets to match the actions. A socket that fails to open is retried on the next call.
      */
     void keep(NatTraversalActions errands);
 

@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens and closes what {@link Traversal} speaks by. */
+/**
+ * Helpers for opening and closing the sockets that {@link Traversal} uses.
+ */
 final class UdpChannels {
     private static final Logger LOG = LoggerFactory.getLogger(UdpChannels.class);
 
@@ -38,7 +40,7 @@ final class UdpChannels {
                 socket.close();
             }
         } catch (IOException unclean) {
-            LOG.atDebug().setCause(unclean).log("closed all the same");
+            LOG.atDebug().setCause(unclean).log("ignoring an error while closing a socket");
         }
     }
 }

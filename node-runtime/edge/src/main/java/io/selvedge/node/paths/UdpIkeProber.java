@@ -20,14 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knocks by a request in a version of IKE that does not exist. Every daemon answers it with {@code
- * INVALID_MAJOR_VERSION} and remembers nothing of it (RFC 7296, 2.5), so it costs both ends one
- * small datagram. The channel lives from the first knock to {@link #close}.
+ * Probes IKE daemons with a request for a nonexistent IKE version. Every daemon replies with {@code INVALID_MAJOR_VERSION} and stores no state (RFC 7296, 2.5), so a probe costs each end one small datagram. The socket is opened for the first probe and stays open until {@link #close}.
  */
 public final class UdpIkeProber implements IkeProber {
     private static final Logger LOG = LoggerFactory.getLogger(UdpIkeProber.class);
 
-    /** RFC 7296, 3.1: the header, which is all of a knock. */
+    /**
+     * The length of the IKE header (RFC 7296, 3.1). A probe consists of this header only.
+     */
     static final int HEADER_LENGTH = 28;
 
     private static final int IKE_PORT = 500;
@@ -41,17 +41,23 @@ public final class UdpIkeProber implements IkeProber {
     private static final int FLAGS_AT = 19;
     private static final int LENGTH_AT = 24;
 
-    /** More than an answer has that is looked at. */
+    /**
+     * The size of the receive buffer, which exceeds the part of a reply that is parsed.
+     */
     private static final int ANSWER_MAX = 256;
 
-    /** How many answers are awaited; those to older knocks count no more. */
+    /**
+     * The maximum number of pending probes. Replies to older probes are ignored.
+     */
     private static final int AWAITED_MAX = 1_024;
 
     private final @Nullable IpAddress source;
     private final Consumer<IkeProbe> answered;
     private final SecureRandom random = new SecureRandom();
 
-    /** Whose answer is awaited, by the SPI that it will carry; the oldest first. */
+    /**
+     * The endpoint of each pending probe, by the SPI that its reply will contain, oldest first.
+     */
     private final Map<Long, IkeProbe> awaited =
             Collections.synchronizedMap(
                     new LinkedHashMap<>() {
@@ -63,12 +69,16 @@ public final class UdpIkeProber implements IkeProber {
 
     private @Nullable DatagramChannel channel;
 
-    /** Any thread calls {@code answered}. */
+    /**
+     * Creates a prober that sends from any local address. {@code onReply} may be called from any thread.
+     */
     public UdpIkeProber(Consumer<IkeProbe> answered) {
         this(null, answered);
     }
 
-    /** One that knocks from an address of this host; from any, for null. */
+    /**
+     * Creates a prober that sends from the given local address, or from any local address if {@code source} is null.
+     */
     public UdpIkeProber(@Nullable IpAddress source, Consumer<IkeProbe> answered) {
         this.source = source;
         this.answered = answered;
@@ -83,7 +93,7 @@ public final class UdpIkeProber implements IkeProber {
             var to = new InetSocketAddress(door.address().toInetAddress(), door.port());
             channel().send(message, to);
         } catch (IOException cut) {
-            LOG.atDebug().setCause(cut).log("no knock at {}", door);
+            LOG.atDebug().setCause(cut).log("failed to send an IKE probe to {}", door);
         }
     }
 
@@ -94,12 +104,14 @@ public final class UdpIkeProber implements IkeProber {
                 channel.close();
             }
         } catch (IOException unclean) {
-            LOG.atDebug().setCause(unclean).log("closed all the same");
+            LOG.atDebug().setCause(unclean).log("ignoring an error while closing the IKE probe socket");
         }
         channel = null;
     }
 
-    /** Any port but that of plain IKE tells IKE from ESP by four zero bytes (RFC 3948, 2.2). */
+    /**
+     * Builds a probe. On every port other than 500, four zero bytes mark the datagram as IKE rather than ESP (RFC 3948, 2.2).
+     */
     private static ByteBuffer message(long spi, int port) {
         int marker = port == IKE_PORT ? 0 : NON_ESP_MARKER_LENGTH;
         return ByteBuffer.allocate(marker + HEADER_LENGTH)
@@ -110,7 +122,9 @@ public final class UdpIkeProber implements IkeProber {
                 .putInt(marker + LENGTH_AT, HEADER_LENGTH);
     }
 
-    /** An interrupted thread that knocks closes it. */
+    /**
+     * Returns the open channel, and reopens it if necessary. The channel is closed when a thread is interrupted while sending a probe.
+     */
     private DatagramChannel channel() throws IOException {
         var open = channel;
         if (open == null || !open.isOpen()) {
@@ -120,7 +134,7 @@ public final class UdpIkeProber implements IkeProber {
                                     ? new InetSocketAddress(0)
                                     : UdpChannels.of(new IkeProbe(source, 0)));
             channel = open;
-            DatagramListener.start(open, "knocker", ANSWER_MAX, this::receive);
+            DatagramListener.start(open, "ike-prober", ANSWER_MAX, this::receive);
         }
         return open;
     }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The shell of the path logic: reads associations, probes fabric addresses, and does what {@link
- * io.selvedge.paths.select.PathLogic} decides.
+ * Performs the I/O for path selection: reads IKE SAs, probes fabric addresses, and executes the decisions of {@link io.selvedge.paths.PathLogic}.
  */
 @NullMarked
 package io.selvedge.node.paths;

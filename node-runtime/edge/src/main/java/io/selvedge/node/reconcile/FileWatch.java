@@ -10,13 +10,14 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Tells when a file or a folder became another, came or went. By looking, which also serves where a
- * folder is yet to come, or is replaced.
+ * Notifies a listener when a file or directory is modified, created or deleted. It uses polling, which also works for directories that do not exist yet or are replaced.
  */
 public final class FileWatch implements AutoCloseable {
     private final Thread thread;
 
-    /** Runs the listener in a thread of its own, at most once in a pause. */
+    /**
+     * Starts polling the paths. The listener runs on the polling thread, at most once per interval.
+     */
     public FileWatch(List<Path> paths, Duration pause, Runnable listener) {
         var first = stamps(paths);
         thread =

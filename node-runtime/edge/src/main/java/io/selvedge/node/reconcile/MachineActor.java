@@ -15,8 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shell of the reconciler: makes the passes that it is told to, and tells how each ended. Runs
- * on a thread of its own, because drivers block.
+ * The actor that runs the {@link Reconciler}. It performs the requested reconcile passes and reports the result of each pass. It runs on a dedicated thread, because drivers block.
  */
 public final class MachineActor {
     private static final Logger LOG = LoggerFactory.getLogger(MachineActor.class);
@@ -24,9 +23,8 @@ public final class MachineActor {
     private MachineActor() {}
 
     /**
-     * Waits for the first pass.
-     *
-     * @param ended told how each pass ended, also when a bug ends it and restarts the actor
+     * Creates the actor's behavior, which is idle until the first pass is requested.
+     * @param ended receives the result of each pass, including a pass that fails with a bug and restarts the actor
      */
     public static Behavior<NodeEffect.Reconcile> create(
             Reconciler reconciler, StatusRegistry board, Consumer<NodeInput> ended) {
@@ -56,7 +54,7 @@ public final class MachineActor {
                     ? new NodeInput.MachineHolds(pass.plan())
                     : new NodeInput.MachineHoldsPart(pass.plan());
         } catch (IOException failed) {
-            LOG.debug("the machine is not closed as planned; it is tried again", failed);
+            LOG.debug("failed to apply the routes or the firewall; will retry", failed);
             board.leave(new StatusRegistry.Machine(pass.plan(), false));
             return new NodeInput.MachineFailed();
         }

@@ -10,22 +10,25 @@ import java.util.SortedMap;
 import java.util.function.Function;
 
 /**
- * One part of the machine, and what a plan wants of it.
- *
- * @param closes whether it keeps packets in, so that nothing may be opened while it fails
+ * One stage of a reconcile pass: a driver, and the function that extracts the driver's desired resources from a plan.
+ * @param closes whether the stage prevents pod traffic from leaking, so that pods and tunnels must not be enabled while it fails
  */
 public record ReconcileStage<R extends Resource>(
         String name,
         boolean closes,
         Driver<R> driver,
         Function<Plan, SortedMap<String, Planned<R>>> wanted) {
-    /** What has to stand before pods and tunnels may come. */
+    /**
+     * Creates a stage that prevents traffic leaks and must succeed before pods and tunnels are enabled, such as the routes or the firewall.
+     */
     public static <R extends Resource> ReconcileStage<R> closing(
             String name, Driver<R> driver, Function<Plan, SortedMap<String, Planned<R>>> wanted) {
         return new ReconcileStage<>(name, true, driver, wanted);
     }
 
-    /** What pods and tunnels come by. */
+    /**
+     * Creates a stage that only runs after all protective stages have succeeded, such as the CNI or IPsec configuration.
+     */
     public static <R extends Resource> ReconcileStage<R> opening(
             String name, Driver<R> driver, Function<Plan, SortedMap<String, Planned<R>>> wanted) {
         return new ReconcileStage<>(name, false, driver, wanted);

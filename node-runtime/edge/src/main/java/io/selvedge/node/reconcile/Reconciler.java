@@ -18,14 +18,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the machine to a plan, part by part, in the order that fails closed: routes and filter
- * stand before a pod can be made and before a tunnel can come up. While one of those fails, nothing
- * is opened; any other fault is that part's alone, and said. Blocks; used by one thread.
+ * Applies a plan to the host stage by stage, in an order that fails closed: the routes and the firewall are in place before a pod can be created or a tunnel established.
+ * <p>While a protective stage fails, the dependent stages are skipped. The failure of any other stage affects only that stage and is reported as a fault. Calls block. Not thread-safe.
  */
 public final class Reconciler {
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
-    /** Keys that a line of the log names. */
+    /**
+     * The maximum number of resource keys in a log line.
+     */
     private static final int LOGGED_MAX = 100;
 
     private final List<ReconcileStage<?>> parts;
@@ -34,7 +35,9 @@ public final class Reconciler {
     private final Heartbeats heartbeats;
     private final InstantSource clock;
 
-    /** Works on {@code parts} in their order. */
+    /**
+     * Creates a reconciler that runs the stages in the given order.
+     */
     public Reconciler(
             List<ReconcileStage<?>> parts,
             OperationLedger ledger,
@@ -50,11 +53,10 @@ public final class Reconciler {
     }
 
     /**
-     * One pass; when it returns, the machine is closed as planned.
-     *
-     * @param drift whether this plan had been reached before, so that any difference is tampering
-     * @return whether it holds all of the plan: else a part that opens failed, and the others serve
-     * @throws IOException when a part that closes failed, so that nothing was opened
+     * Runs one reconcile pass. If it returns normally, the routes and the firewall match the plan.
+     * @param drift whether this plan has been applied before, so that any difference is a change made by another program
+     * @return whether the whole plan was applied; false if a dependent stage failed while the other stages work
+     * @throws IOException if a protective stage failed, in which case the dependent stages were skipped
      */
     public boolean reconcile(Plan plan, boolean drift) throws IOException {
         var open = new ArrayList<String>();
@@ -74,7 +76,9 @@ public final class Reconciler {
         return whole;
     }
 
-    /** Why it failed, or null. */
+    /**
+     * Runs one stage, and returns the error message, or null on success.
+     */
     private @Nullable String attempt(ReconcileStage<?> part, Plan plan, boolean drift) {
         heartbeats.beat("machine");
         try {
@@ -91,8 +95,8 @@ public final class Reconciler {
             faults.say(part.name(), why);
             return why;
         } catch (RuntimeException bug) {
-            LOG.atError().setCause(bug).log("part {} of the machine", part.name());
-            var why = "a bug, which the log shows: " + bug;
+            LOG.atError().setCause(bug).log("unexpected exception in reconcile stage {}", part.name());
+            var why = "internal error, see the node's log: " + bug;
             faults.say(part.name(), why);
             return why;
         } finally {
@@ -121,7 +125,7 @@ public final class Reconciler {
 
     private static <R extends Resource> String cause(Diff<R> diff) {
         return diff.add().isEmpty()
-                ? "no longer planned: " + diff.remove().first()
+                ? "no longer in the plan: " + diff.remove().first()
                 : diff.add().getFirst().reason().toString();
     }
 

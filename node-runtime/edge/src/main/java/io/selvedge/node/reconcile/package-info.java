@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The reconciler: takes plans, observes the machine through the drivers, and does only the
- * difference. {@link io.selvedge.node.reconcile.MachineActor} is the way in.
+ * The reconciler, which applies plans to the host: it reads the actual state through the drivers and applies only the difference. {@link io.selvedge.node.reconcile.MachineActor} is the entry point.
  */
 @NullMarked
 package io.selvedge.node.reconcile;

@@ -24,16 +24,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * A node's certificate: takes {@link Renewal}s into its folder, and says when the last has run out.
- * Thread-safe.
+ * Manages a node's certificate. Installs each {@link Renewal} in the enrollment directory, and raises a fault when the certificate has expired. Thread-safe.
  */
 public final class OwnCertificate {
-    /** Beside the stores, once there was a renewal: those take an edge long to open. */
+    /**
+     * The name of the PEM copy of the certificate, which is written at each renewal because opening the key stores is slow on an edge node.
+     */
     public static final String FILE = "node.crt";
 
     private static final String PART = "certificate";
 
-    /** Clocks are set. */
+    /**
+     * The maximum interval between expiry checks, which is needed because the clock may be changed.
+     */
     private static final Duration LOOK_MAX = Duration.ofHours(1);
 
     private final Path enrolment;
@@ -47,22 +50,26 @@ public final class OwnCertificate {
         this.faults = faults;
     }
 
-    /** Gives the {@linkplain Renewal#receipt receipt}, or why there is none. */
+    /**
+     * Verifies and installs a renewal. Returns the {@linkplain Renewal#receipt receipt}, or an error message if the renewal was rejected.
+     */
     public synchronized String take(String line) {
         try {
             write(Renewal.read(line, obeyed, this::believed));
             watch();
             return Renewal.receipt(line);
         } catch (IOException | UncheckedIOException | IllegalArgumentException refused) {
-            return "it does not take its certificate: " + refused.getMessage();
+            return "the node rejected the renewed certificate: " + refused.getMessage();
         }
     }
 
-    /** A crash between two files does no harm: no step of a rollover changes both CA and issuer. */
+    /**
+     * Writes the trust store, the key store and the PEM copy. A crash between two writes is harmless, because no step of a CA rollover changes both the trusted CAs and the issuer.
+     */
     private void write(Renewal renewal) throws IOException {
         var keys = IkeKeys.fromPem(SecretFile.text(enrolment.resolve("ike.key")));
         if (!IkeKeys.ikeKey(renewal.certificate().getPublicKey()).equals(keys.ikeKey())) {
-            throw new IllegalArgumentException("it is of another key");
+            throw new IllegalArgumentException("the certificate is not for this node's key");
         }
         var stores = TlsStores.in(enrolment);
         var password = stores.password();
@@ -78,7 +85,9 @@ public final class OwnCertificate {
         AtomicFile.writeSecret(enrolment.resolve(FILE), Certificates.toPem(renewal.certificate()));
     }
 
-    /** Looks now, and again when it ends. */
+    /**
+     * Checks now whether the certificate has expired, and schedules the next check for its expiry or within an hour.
+     */
     public synchronized void watch() {
         nextLook.cancel(false);
         var file = enrolment.resolve(FILE);
@@ -95,13 +104,13 @@ public final class OwnCertificate {
             } else {
                 faults.say(
                         PART,
-                        "this node's certificate ran out at %s: its tunnels stay, and it is renewed as soon as the authority reaches it; if that does, see to this machine's clock"
+                        ("this node's certificate expired at %s: tunnels are not" + " affected, and the certificate is renewed as soon as the" + " authority can reach the node; if the authority can reach" + " it, check this host's clock")
                                 .formatted(end));
             }
         } catch (IOException | IllegalArgumentException damaged) {
             faults.say(
                     PART,
-                    "%s cannot be read (%s): remove it".formatted(file, damaged.getMessage()));
+                    "cannot read %s (%s): delete the file".formatted(file, damaged.getMessage()));
         }
         nextLook =
                 CompletableFuture.runAsync(

@@ -17,14 +17,14 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * A new certificate for the key that a node has, and the CAs that it is to believe. It travels as
- * one line, signed by an authority and by a CA that the node believes already: who stole one of the
- * two keys can replace neither.
- *
- * @param trusted who issued it, and in a rollover the other CA
+ * A new certificate for a node's existing key, together with the CAs that the node should trust.
+ * <p>A renewal is sent as one line that is signed both by an authority and by a CA that the node already trusts. An attacker who steals only one of these two keys can therefore replace neither.
+ * @param trusted the issuing CA, followed by the other CA during a CA rollover
  */
 public record Renewal(X509Certificate certificate, List<X509Certificate> trusted) {
-    /** Begins the line, and keeps its signature from being any other. */
+    /**
+     * The prefix of a renewal line. It is included in the signed text, so the signature cannot be reused for another kind of message.
+     */
     public static final String START = "renewal ";
 
     public Renewal {
@@ -33,7 +33,7 @@ public record Renewal(X509Certificate certificate, List<X509Certificate> trusted
                 || trusted.size() > 2
                 || !Certificates.isOf(certificate, trusted.getFirst())) {
             throw new IllegalArgumentException(
-                    "a certificate comes with its CA, and one more at most");
+                    "a renewal must contain the certificate's issuing CA and at" + " most one other CA");
         }
     }
 
@@ -47,9 +47,8 @@ public record Renewal(X509Certificate certificate, List<X509Certificate> trusted
     }
 
     /**
-     * Reads a {@link #line} once its signature holds.
-     *
-     * @throws IllegalArgumentException when it is none, or not of somebody who is obeyed
+     * Parses a {@link #line} and verifies both signatures.
+     * @throws IllegalArgumentException if the line is malformed, or is not signed by a trusted authority and a trusted CA
      */
     static Renewal read(
             String line, Predicate<RecordKey> obeyed, Supplier<Set<X509Certificate>> believed) {
@@ -63,7 +62,7 @@ public record Renewal(X509Certificate certificate, List<X509Certificate> trusted
                                 writer,
                                 bytes(line.substring(0, line.lastIndexOf(' '))),
                                 Bytes.ofHex(words.getLast()))) {
-            throw new IllegalArgumentException("no authority has signed it");
+            throw new IllegalArgumentException("the renewal is not signed by a trusted authority");
         }
         var signed = words.subList(0, words.size() - 2);
         var all =
@@ -77,12 +76,14 @@ public record Renewal(X509Certificate certificate, List<X509Certificate> trusted
                         issuer,
                         bytes(String.join(" ", signed)),
                         Bytes.ofHex(words.get(signed.size())))) {
-            throw new IllegalArgumentException("no CA that it believes has signed it");
+            throw new IllegalArgumentException("the renewal is not signed by a CA that the node trusts");
         }
         return new Renewal(all.getFirst(), all.subList(1, all.size()));
     }
 
-    /** What a node answers who has a line on its disk; nobody else has seen that. */
+    /**
+     * Returns the receipt with which a node confirms that it has stored a renewal. The receipt is the hash of the line, which no other node has seen.
+     */
     public static String receipt(String line) {
         return Sha256.of(bytes(line)).hex();
     }

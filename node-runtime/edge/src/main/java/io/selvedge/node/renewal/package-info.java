@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * How a node that runs gets another certificate, and other CAs to believe (I2): {@link
- * io.selvedge.node.renewal.OwnCertificate}. Tunnels hang on the keys of grants, and know nothing of
- * this.
+ * Renews the certificate and the trusted CAs of a running node. {@link io.selvedge.node.renewal.OwnCertificate} is the entry point. Tunnels are authenticated with the keys in the grants, so renewals do not affect them.
  */
 @NullMarked
 package io.selvedge.node.renewal;

@@ -5,11 +5,12 @@ package io.selvedge.node.replication;
 import java.util.function.LongSupplier;
 
 /**
- * When this host's own network is due for a look: when it may have changed, and now and then,
- * whoever tells of changes or does not. Owned by one thread.
+ * Decides when to rescan the host's addresses and routes: after a change notification, and periodically in case a notification was missed. Not thread-safe.
  */
 public final class AddressScanSchedule {
-    /** So many times it is not due, at most. */
+    /**
+     * The maximum number of consecutive calls of {@link #isDue} that return false.
+     */
     static final int RESTS = 29;
 
     private final LongSupplier changes;
@@ -17,13 +18,16 @@ public final class AddressScanSchedule {
     private int rests;
 
     /**
-     * @param changes grows when the host's devices, addresses or routes may have become others
+     * Creates a schedule whose first scan is due immediately.
+     * @param changes a counter that increases whenever the host's interfaces, addresses or routes may have changed
      */
     public AddressScanSchedule(LongSupplier changes) {
         this.changes = changes;
     }
 
-    /** Asked once a second; when it is, whoever asks looks. */
+    /**
+     * Returns whether a scan is due, in which case the caller must scan. Expected to be called once per second.
+     */
     public boolean isDue() {
         long now = changes.getAsLong();
         if (now == seen && rests < RESTS) {
@@ -35,7 +39,9 @@ public final class AddressScanSchedule {
         return true;
     }
 
-    /** The last look saw nothing. */
+    /**
+     * Records that the last scan failed, so that the next scan is due immediately.
+     */
     public void failed() {
         seen = Long.MIN_VALUE;
     }

@@ -55,56 +55,81 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The shell around {@link RecordReplica}: feeds it what happens, does its effects in their order
- * (disk before wire), and tells what is believed whenever that changes. A disk that fails restarts
- * it.
+ * The actor that runs {@link RecordReplica}. It passes events to the replica, executes the resulting effects in order (disk writes before network sends), and reports every change of the view. A disk error restarts the actor.
  */
 public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     private static final Duration UNDERLAY_POLL = Duration.ofSeconds(1);
 
-    /** Ticks between two words for the status. */
+    /**
+     * The number of gossip ticks between two status updates.
+     */
     private static final int STATUS_EVERY = 2;
 
-    /** Long enough for a connector's random choice of neighbours to fall on this node. */
+    /**
+     * The period for which a cloud node is considered reachable after its last message. It is long enough for a connector's random choice of neighbors to include this node.
+     */
     private static final Duration LATELY = Duration.ofSeconds(30);
 
-    /** Who announces on a LAN is not proven: all of them are one sender. */
+    /**
+     * The sender key for all LAN announcements. They share one quota, because their senders are not authenticated at this point.
+     */
     private static final String LAN = "lan";
 
     private static final Logger LOG = LoggerFactory.getLogger(FabricActor.class);
 
+/**
+     * The messages that the replication actor accepts.
+     */
     public sealed interface Command {}
 
-    /** A datagram from a fabric address, and when it came, by {@link SteadyClock#nowMillis}. */
+    /**
+     * A gossip datagram received from a fabric address, with its arrival time according to {@link #millis}.
+     */
     record Incoming(IpAddress from, Bytes datagram, long at) implements Command {}
 
-    /** What somebody on the LAN announced. */
+    /**
+     * An announcement received on the LAN.
+     */
     private record Overheard(Bytes announcement) implements Command {}
 
-    /** Records that the authority on this node has published. */
+    /**
+     * Adds the records that the authority on this node has published.
+     */
     public record Publish(Collection<SignedRecord> records) implements Command {}
 
-    /** What this node says of itself. */
+    /**
+     * Publishes a payload in one of this node's own records.
+     */
     public record Say(Payload payload) implements Command {}
 
-    /** Asks for what is held that was written with a key. */
+    /**
+     * A request for all stored records that were signed with the given key.
+     */
     public record Give(RecordKey writer, CompletableFuture<List<SignedRecord>> answer)
             implements Command {}
 
-    /** The peers that can be reached now. */
+    /**
+     * Updates the set of peers that are currently reachable.
+     */
     public record Reach(SortedSet<Subject> peers) implements Command {}
 
-    /** As a connector: from where peers come, by subject. */
+    /**
+     * Updates the public endpoints from which a connector sees its peers connect, by peer.
+     */
     public record Sighted(SortedMap<Subject, ObservedEndpoint> peers) implements Command {
         public Sighted {
             peers = new TreeMap<>(peers);
         }
     }
 
-    /** This node has left its direct path to a peer. */
+    /**
+     * Signals that this node has stopped using its direct path to a peer and has fallen back to the relay.
+     */
     public record Detoured(Subject peer) implements Command {}
 
-    /** The machine holds the node's fabric address: datagrams can be sent. */
+    /**
+     * Signals that the host has the node's fabric address, so the gossip socket can be bound.
+     */
     public record Bindable(IpAddress address) implements Command {}
 
     private record Gathered() implements Command {}
@@ -186,19 +211,20 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
         try {
             core.accept(
                     new NodeInput.Surrounded(
-                            underlay.prefixes())); // The first plan is the right one.
+                            underlay.prefixes())); // Report the host's network before the first
+                                                   // view, so that the first plan is already
+                                                   // correct.
         } catch (IOException inFlux) {
-            LOG.atDebug().setCause(inFlux).log("the host's network is read later");
+            LOG.atDebug().setCause(inFlux).log("failed to read the host's network; will retry");
         }
         perform(node.start(identity.records(), clock.instant(), random));
     }
 
     /**
-     * Starts from the records on disk and those of the enrolment.
-     *
-     * @param changes grows when the host's devices, addresses or routes may have changed
-     * @param core told what is believed, and of the host's own network at each look
-     * @param refused told who sent what was not taken in, and why; must not block
+     * Creates the actor's behavior, which starts from the records on disk and the records in the enrollment directory.
+     * @param changes a counter that increases whenever the host's interfaces, addresses or routes may have changed
+     * @param core receives each new view, and the host's network after each scan
+     * @param refused receives the sender and the reason for each rejected message; must not block
      */
     public static Behavior<Command> create(
             NodeSettings settings,
@@ -219,19 +245,20 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                                 context, timers, file, settings, identity, board, changes, core,
                                 refused);
                     } catch (IOException | RuntimeException failed) {
-                        file.close(); // or the next start would find it taken
+                        file.close(); // otherwise the next start would find the file locked
                         throw failed;
                     }
                 }));
     }
 
-    /** What the file holds; once the node has settled, the bodies are there alone. */
+    /**
+     * Loads the stored records. Once the replica has settled, the record bodies are only on disk and no longer in memory.
+     */
     private static RecordSet held(RecordFile file) {
         var loaded = file.load();
         if (loaded.found().damaged()) {
             LOG.warn(
-                    "records on disk were broken and may be missing until gossip brings them"
-                            + " again; copies kept: {}",
+                    "corrupt records were found on disk and may be missing until" + " gossip fetches them again; backup copies: {}",
                     loaded.found().keptAside());
         }
         var held = new RecordSet(file);
@@ -269,7 +296,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     private Behavior<Command> onBindable(Bindable bindable) {
         if (socket == null) {
             var actor = getContext().getSelf();
-            // What floods does not even wake this actor.
+            // Rate-limit on the socket's thread, so that a flood does not even wake this actor.
             var rates = new KeyedLimiter<IpAddress>(GossipSettings.DEFAULT.receiveRate());
             socket =
                     GossipSocket.open(
@@ -332,7 +359,7 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
             core.accept(new NodeInput.Surrounded(underlay.prefixes()));
         } catch (IOException inFlux) {
             looks.failed();
-            LOG.atDebug().setCause(inFlux).log("underlay addresses not read; they are, soon");
+            LOG.atDebug().setCause(inFlux).log("failed to read the underlay addresses; will retry");
             return this;
         }
         return turn(new FabricInput.Underlay(addresses));
@@ -341,11 +368,12 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
     private Behavior<Command> turn(FabricInput input) throws IOException {
         try {
             perform(node.on(input, clock.instant(), random));
-            // Not at the start: so the first turn, which reads all services, has them at hand.
+            // Not called at startup, so that the record bodies are still in memory for the first
+            // input, which reads all services.
             node.settle();
         } catch (IOException full) {
             board.faults()
-                    .say("records", "the disk takes no records: make room; " + full.getMessage());
+                    .say("records", "failed to write records to disk; free up disk space: " + full.getMessage());
             throw full;
         }
         return this;
@@ -369,13 +397,12 @@ public final class FabricActor extends AbstractBehavior<FabricActor.Command> {
                 case FabricEffect.DetourHeard(var peer) ->
                         core.accept(new NodeInput.DetourHeard(peer));
                 case FabricEffect.Refused(var from, var cause, var detail) -> {
-                    LOG.atDebug().addKeyValue("from", from).log("refused, {}: {}", cause, detail);
+                    LOG.atDebug().addKeyValue("from", from).log("rejected gossip message, {}: {}", cause, detail);
                     refused.accept(from, cause + ": " + detail);
                 }
                 case FabricEffect.DuplicateIdentity(var seen) ->
                         LOG.error(
-                                "duplicate identity: another node writes with this node's key, last"
-                                        + " version {}; stop it, or enrol one of the two again",
+                                "duplicate identity: another node signs records" + " with this node's key (last version {}); stop that" + " node, or enroll one of the two nodes again",
                                 seen);
             }
         }

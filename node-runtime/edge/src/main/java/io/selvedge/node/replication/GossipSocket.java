@@ -21,10 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Datagrams between fabric addresses, which only tunnels carry: of gossip, and of reports. A
- * datagram that cannot be sent is lost, as any may be. While another program holds the port, all
- * are: then it is said, and tried again every second; so it is when the channel was closed by an
- * interrupt of whoever sent. Thread-safe.
+ * A UDP socket for gossip and report datagrams between fabric addresses, which are only routed through tunnels. A datagram that cannot be sent is dropped.
+ * <p>If another program uses the port, the socket raises a fault, drops all datagrams and retries the bind every second. The socket also rebinds if an interrupt of a sending thread has closed the channel. Thread-safe.
  */
 public final class GossipSocket implements Transport {
     private static final Logger LOG = LoggerFactory.getLogger(GossipSocket.class);
@@ -49,10 +47,9 @@ public final class GossipSocket implements Transport {
     }
 
     /**
-     * Binds to the fabric address and listens, now or as soon as the port is free.
-     *
-     * @param name of the thread that listens, and of the fault while it can't
-     * @param received told the sender and the bytes, by a thread of the socket's own
+     * Binds to the fabric address and starts listening, either now or as soon as the port is free.
+     * @param name the name of the listener thread, and of the fault that is raised while the bind fails
+     * @param received receives the sender and the content of each datagram, on the socket's own thread
      */
     public static GossipSocket open(
             IpAddress own,
@@ -85,7 +82,9 @@ public final class GossipSocket implements Transport {
         }
     }
 
-    /** True when nothing is left to do. */
+    /**
+     * Tries to bind the socket. Returns true if it is now bound or has been closed, so that no retry is needed.
+     */
     private synchronized boolean bind() {
         if (closed) {
             return true;
@@ -101,7 +100,7 @@ public final class GossipSocket implements Transport {
             DatagramListener.start(
                     opened,
                     name,
-                    Envelope.SIZE_MAX + 1, // so that a longer one is seen to be too long
+                    Envelope.SIZE_MAX + 1, // one extra byte, to detect oversized datagrams
                     (from, datagram) ->
                             received.accept(
                                     IpAddress.of(from.getAddress().getAddress()), datagram));
@@ -111,7 +110,7 @@ public final class GossipSocket implements Transport {
         } catch (IOException taken) {
             faults.say(
                     name,
-                    "UDP port %d on %s: %s; end the program that holds it (ss -lunp)"
+                    ("cannot bind UDP port %d on %s: %s; stop the program that uses" + " the port (find it with 'ss -lunp')")
                             .formatted(
                                     own.getPort(),
                                     own.getAddress().getHostAddress(),
@@ -133,7 +132,7 @@ public final class GossipSocket implements Transport {
         } catch (ClosedChannelException interrupted) {
             replace(open);
         } catch (IOException lost) {
-            LOG.atDebug().addKeyValue("to", to).log("datagram lost: {}", lost.getMessage());
+            LOG.atDebug().addKeyValue("to", to).log("failed to send a datagram: {}", lost.getMessage());
         }
     }
 

@@ -6,7 +6,9 @@ import io.selvedge.model.Bytes;
 import io.selvedge.node.status.StatusRegistry.Gossiped;
 import io.selvedge.replication.index.RecordSet;
 
-/** Counts the datagrams of gossip. Owned by one thread. */
+/**
+ * Counts the gossip datagrams and bytes that a node sends and receives. Not thread-safe.
+ */
 final class GossipTraffic {
     private long sent;
     private long sentBytes;
@@ -23,7 +25,9 @@ final class GossipTraffic {
         receivedBytes += datagram.size();
     }
 
-    /** All so far, and what is held now. */
+    /**
+     * Returns the traffic counters together with the current number and size of the stored records.
+     */
     Gossiped beside(RecordSet records) {
         return new Gossiped(
                 records.size(), records.bytes(), sent, sentBytes, received, receivedBytes);

@@ -20,8 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's ear and voice on its LANs. A node is whole without it: what fails here is tried again
- * at the next look. Owned by one thread.
+ * Sends and receives a node's announcements on its LANs. The node also works without announcements, so failures are simply retried at the next {@link #look}. Not thread-safe.
  */
 final class Lan implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Lan.class);
@@ -40,7 +39,9 @@ final class Lan implements AutoCloseable {
         this.overheard = overheard;
     }
 
-    /** Takes over who may be told, and heard; without anybody there is nothing to hear or say. */
+    /**
+     * Updates from the view the set of nodes with which announcements are exchanged. The socket is not opened while that set is empty.
+     */
     void believe(View view) {
         if (settings.lan() == null) {
             return;
@@ -56,7 +57,9 @@ final class Lan implements AutoCloseable {
         }
     }
 
-    /** Opens what can be opened now. */
+    /**
+     * Opens or reopens the LAN socket if necessary, and updates it for the current interfaces.
+     */
     void look() {
         var wanted = settings.lan();
         if (wanted == null || (socket == null && audience.isEmpty())) {
@@ -80,7 +83,7 @@ final class Lan implements AutoCloseable {
             if (!warned) {
                 LOG.atWarn()
                         .addKeyValue("port", wanted.port())
-                        .log("no announcements on the LAN yet: {}", failed.getMessage());
+                        .log("failed to set up LAN announcements, will retry: {}", failed.getMessage());
             }
             warned = true;
         }

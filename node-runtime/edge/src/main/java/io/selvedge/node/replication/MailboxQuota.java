@@ -10,13 +10,13 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 
 /**
- * Counts what waits in a mailbox, so that it stays bounded and no sender takes the room of another.
- * Thread-safe: sockets enter, the actor leaves.
- *
- * @param <S> who sends
+ * Limits the bytes that wait in an actor's mailbox, in total and per sender, so that no sender can crowd out the others. Thread-safe: socket threads call {@link #enter}, and the actor calls {@link #leave}.
+ * @param <S> the type that identifies a sender
  */
 final class MailboxQuota<S> {
-    /** What a message takes on the heap beside its bytes, about. */
+    /**
+     * The approximate heap overhead of a message in addition to its payload, in bytes.
+     */
     private static final int OVERHEAD = 256;
 
     private static final Duration LATE = Duration.ofMillis(500);
@@ -28,7 +28,9 @@ final class MailboxQuota<S> {
     private int overrun;
     private long shed;
 
-    /** Whether there is room for a message of this size; if so, it waits from now on. */
+    /**
+     * Reserves space for a message of the given size in bytes. Returns false if the message exceeds a quota and must be dropped.
+     */
     synchronized boolean enter(S from, int size) {
         int cost = size + OVERHEAD;
         int known = waiting.getOrDefault(from, 0);
@@ -43,13 +45,17 @@ final class MailboxQuota<S> {
         return true;
     }
 
-    /** A message is not let in. */
+    /**
+     * Counts a dropped message.
+     */
     synchronized void shed() {
         overrun++;
         shed++;
     }
 
-    /** A message that was let in is being looked at. */
+    /**
+     * Releases the space of a message that the actor has taken from the mailbox.
+     */
     synchronized void leave(S from, int size) {
         int cost = size + OVERHEAD;
         waiting.computeIfPresent(from, (_, known) -> known > cost ? known - cost : null);
@@ -58,11 +64,9 @@ final class MailboxQuota<S> {
     }
 
     /**
-     * Whether a message that has left is shed after all. Who is behind begins no conversation, so
-     * that those which have begun come to their end; an answer to what was asked long ago would
-     * only be followed by more questions.
-     *
-     * @param opens whether it begins one
+     * Returns whether a dequeued message has waited too long and should be dropped, and counts it if so.
+     * <p>Under a long backlog, late messages that would start a new exchange are dropped, so that running exchanges can finish. Very old responses are dropped too, because they would only cause more requests.
+     * @param opens returns whether the message starts a new exchange
      */
     synchronized boolean isTooLate(Duration waited, BooleanSupplier opens) {
         boolean late =
@@ -79,7 +83,9 @@ final class MailboxQuota<S> {
         return new Backlog(messages, shed);
     }
 
-    /** How many found no room since the last call. */
+    /**
+     * Returns the number of messages dropped since the last call.
+     */
     synchronized int takeOverrun() {
         int taken = overrun;
         overrun = 0;

@@ -9,11 +9,12 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * The announcements that were taken lately. The same again says nothing new, whoever sends it, and
- * must not take the room of one that does. Owned by one thread.
+ * Remembers recently accepted LAN announcements, so that replays can be dropped before they use up the mailbox quota of new announcements. Not thread-safe.
  */
 final class ReplayCache {
-    /** Shorter than the time between two announcements of a node. */
+    /**
+     * The time for which an announcement is remembered, which is shorter than a node's announcement interval.
+     */
     static final Duration LATELY = Duration.ofSeconds(5);
 
     private static final int MAX = 4_096;

@@ -27,9 +27,13 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The addresses of this machine, without those on devices that Selvedge made. */
+/**
+ * Reads the host's underlay addresses, prefixes and routes, excluding the interfaces that Selvedge created.
+ */
 public final class UnderlayAddresses {
-    /** The main table's routes of IPv4 (proc(5)), whose fields are these. */
+    /**
+     * The IPv4 routes of the main routing table (see proc(5)). The constants below describe its columns.
+     */
     private static final Path ROUTES = Path.of("/proc/net/route");
 
     private static final String NONE = "00000000";
@@ -39,7 +43,9 @@ public final class UnderlayAddresses {
     private static final int METRIC = 6;
     private static final int MASK = 7;
 
-    /** The same of IPv6, of all tables, and in hex throughout. */
+    /**
+     * The IPv6 routes of all routing tables, with all numbers in hexadecimal.
+     */
     private static final Path ROUTES_IPV6 = Path.of("/proc/net/ipv6_route");
 
     private static final int PREFIX_LENGTH = 1;
@@ -48,13 +54,17 @@ public final class UnderlayAddresses {
     private static final int FLAGS = 8;
     private static final int DEVICE = 9;
 
-    /** RTF_REJECT and RTF_LOCAL of linux/ipv6_route.h. */
+    /**
+     * The flags RTF_REJECT and RTF_LOCAL from linux/ipv6_route.h.
+     */
     private static final int NO_WAY_OUT = 0x0200 | 0x80000000;
 
     private static final Path ADDRESSES_IPV6 = Path.of("/proc/net/if_inet6");
     private static final int ADDRESS_FLAGS = 4;
 
-    /** IFA_F_TEMPORARY, DADFAILED, DEPRECATED and TENTATIVE of linux/if_addr.h. */
+    /**
+     * The flags IFA_F_TEMPORARY, IFA_F_DADFAILED, IFA_F_DEPRECATED and IFA_F_TENTATIVE from linux/if_addr.h.
+     */
     private static final int UNFIT = 0x01 | 0x08 | 0x20 | 0x40;
 
     private final Set<String> ownDevices;
@@ -68,8 +78,7 @@ public final class UnderlayAddresses {
     }
 
     /**
-     * The prefixes that they are of, and those that devices lead to without a router, as those of a
-     * VPN do; one address alone is none.
+     * Returns the host's networks: the prefixes of its addresses, and on-link routes such as those of a VPN. Single-address prefixes are excluded.
      */
     public HostNetwork prefixes() throws IOException {
         var routes = Files.readAllLines(ROUTES);
@@ -91,7 +100,7 @@ public final class UnderlayAddresses {
     }
 
     /**
-     * Its default routes whose devices have a carrier and an address; of a family, the best first.
+     * Returns the default routes whose interfaces are up and have a usable address. Within each IP family, the route with the lowest metric comes first.
      */
     public List<Uplink> uplinks() throws IOException {
         var uplinks = new ArrayList<Uplink>();
@@ -127,7 +136,9 @@ public final class UnderlayAddresses {
         return uplinks;
     }
 
-    /** Addresses of IPv6 that are no source to be held on to. */
+    /**
+     * Returns the IPv6 addresses that are unsuitable as a long-lived source address.
+     */
     private static Set<IpAddress> unfit() throws IOException {
         return Files.notExists(ADDRESSES_IPV6)
                 ? Set.of()
@@ -178,7 +189,9 @@ public final class UnderlayAddresses {
         return Files.exists(ROUTES_IPV6) ? Files.readAllLines(ROUTES_IPV6) : List.of();
     }
 
-    /** Of several routes to a prefix, the kernel lists the best first. */
+    /**
+     * Returns the gateway for each routed prefix except the default routes. Of several routes to a prefix the first is used, because the kernel lists the best route first.
+     */
     static SortedMap<Cidr, HostNetwork.Router> routers(
             List<String> routes, List<String> routesOfIpv6) {
         var routers = new TreeMap<Cidr, HostNetwork.Router>();
@@ -207,7 +220,9 @@ public final class UnderlayAddresses {
         return routers;
     }
 
-    /** One of our own, which the kernel lists among the host's. */
+    /**
+     * Returns whether an IPv6 route is one of Selvedge's uplink routes, which the kernel lists together with the host's routes.
+     */
     private static boolean isByUplink(String[] route) {
         return Long.parseLong(route[METRIC_IPV6], 16) == HostConfig.UPLINK_METRIC;
     }
@@ -216,7 +231,9 @@ public final class UnderlayAddresses {
         return IpAddress.of(HexFormat.of().parseHex(hex));
     }
 
-    /** Those of routes to devices, without what is unreachable. */
+    /**
+     * Returns the prefixes of the IPv4 on-link routes, excluding unreachable routes.
+     */
     static SortedSet<Cidr> onLink(List<String> routes, Set<String> ownDevices) {
         var prefixes = new TreeSet<Cidr>();
         for (var line : routes) {
@@ -254,14 +271,18 @@ public final class UnderlayAddresses {
         return prefixes;
     }
 
-    /** The kernel prints the bytes of an address as one number of its own order. */
+    /**
+     * Parses an IPv4 address from {@code /proc/net/route}, where the kernel prints it as a hexadecimal integer in host byte order.
+     */
     private static IpAddress address(String hex) {
         int number = Integer.parseUnsignedInt(hex, 16);
         var bytes = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.nativeOrder());
         return IpAddress.of(bytes.putInt(number).array());
     }
 
-    /** All of them, sorted. */
+    /**
+     * Returns the host's current underlay addresses in sorted order.
+     */
     List<IpAddress> now() throws SocketException {
         var addresses = new TreeSet<IpAddress>();
         for (var device : NetworkInterface.networkInterfaces().toList()) {

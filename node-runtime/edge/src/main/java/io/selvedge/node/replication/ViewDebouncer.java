@@ -8,23 +8,27 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Says when views are better gathered than each acted on. What follows a view costs by the size of
- * the fabric, however little has changed: while thousands of records come, to follow each would
- * leave no time for the rest. A single change never waits. Owned by one thread; times are
- * milliseconds of a clock that never jumps.
+ * Debounces view updates while records arrive in bulk. A single change is never delayed.
+ * <p>The cost of processing a view grows with the size of the fabric, however small the change is, so processing every view while thousands of records arrive would starve other work. Times are monotonic milliseconds. Not thread-safe.
  */
 final class ViewDebouncer {
-    /** Records that may come at once, and in each second, before it is a bulk. */
+    /**
+     * The number of records that may arrive in a burst before debouncing starts. The allowance refills at {@link #PER_SECOND}.
+     */
     static final int AT_ONCE = 32;
 
     static final int PER_SECOND = 4;
 
-    /** Some five times what a node costs in a pass. */
+    /**
+     * The debounce interval per node in the view, which is about five times the processing cost per node.
+     */
     private static final long MILLIS_PER_NODE = 4;
 
     private static final long MILLIS_MAX = 5_000;
 
-    /** A shorter one wins nothing. */
+    /**
+     * The minimum debounce interval. Shorter delays have no benefit and are skipped.
+     */
     private static final long MILLIS_MIN = 250;
 
     /** Stored records drain this bucket. Views are debounced while it is less than half full. */
@@ -41,7 +45,9 @@ final class ViewDebouncer {
         toldAt = now;
     }
 
-    /** For how long a view of so many nodes is to wait for more; zero for not at all. */
+    /**
+     * Returns the time to wait for further changes before publishing a view with the given number of nodes, or zero to publish it now.
+     */
     Duration pause(int nodes, long now) {
         long between = Math.min(nodes * MILLIS_PER_NODE, MILLIS_MAX);
         boolean bulk = recent.millisUntil(AT_ONCE, Instant.ofEpochMilli(now)) > 0;

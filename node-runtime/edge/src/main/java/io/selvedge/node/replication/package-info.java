@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * The shell of the fabric plane: records in their file, gossip over datagrams, own records, and a
- * plan whenever what is believed changes. Nothing here waits for the cluster plane. {@link
- * io.selvedge.node.replication.FabricActor} is the way in.
+ * The I/O side of record replication. It stores records on disk, gossips them over UDP, publishes the node's own records and reports each new view. Nothing in this package waits for the Akka cluster. {@link io.selvedge.node.replication.FabricActor} is the entry point.
  */
 @NullMarked
 package io.selvedge.node.replication;

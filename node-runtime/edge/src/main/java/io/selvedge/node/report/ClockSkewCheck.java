@@ -9,14 +9,17 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells when this machine's clock is far from the time that the cloud told, or, before it told any,
- * behind what the node's disk remembers. Owned by one thread.
+ * Detects that the host's clock differs significantly from the time reported by the cloud. Until the cloud has reported a time, it only detects a clock that is earlier than the last timestamp on the node's disk. Not thread-safe.
  */
 final class ClockSkewCheck {
-    /** A few minutes that nobody kept harm nobody. */
+    /**
+     * The maximum tolerated clock skew. A drift of a few minutes is harmless.
+     */
     static final Duration APART = Duration.ofMinutes(5);
 
-    /** Of the fabric's time, ahead of the clock that never jumps. */
+    /**
+     * The offset from the monotonic clock to the fabric's time, in milliseconds.
+     */
     private long ahead;
 
     private boolean isTold;
@@ -24,8 +27,9 @@ final class ClockSkewCheck {
     private @Nullable String fault;
 
     /**
-     * @param last known to be over
-     * @param millis now, by the clock that never jumps, as below
+     * Creates a check that starts from the last known timestamp.
+     * @param last a timestamp that is known to be in the past
+     * @param millis the current time of the monotonic clock in milliseconds, as in the other methods
      */
     ClockSkewCheck(Hlc last, long millis) {
         this.ahead = last.millis() - millis;
@@ -36,7 +40,9 @@ final class ClockSkewCheck {
         isTold = true;
     }
 
-    /** What is wrong with this machine's clock, in the same words until it is set again. */
+    /**
+     * Returns a fault message if the host's clock is wrong, or null otherwise. The message stays the same until the clock is changed again.
+     */
     @Nullable String fault(Instant clock, long millis) {
         var time = Instant.ofEpochMilli(ahead + millis);
         var off = Duration.between(time, clock);
@@ -45,7 +51,7 @@ final class ClockSkewCheck {
         } else if (fault == null || off.minus(said).abs().compareTo(APART) > 0) {
             said = off;
             fault =
-                    "this machine's clock said %s when the fabric's time was %s, as far as this node knows: set the clock if it is wrong; no tunnel goes by it, but the times of what happened do"
+                    ("this host's clock showed %s when the fabric's time was about" + " %s: set the clock if it is wrong; tunnels do not depend on" + " it, but the timestamps of reported events do")
                             .formatted(
                                     clock.truncatedTo(ChronoUnit.SECONDS),
                                     time.truncatedTo(ChronoUnit.SECONDS));

@@ -27,29 +27,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connector's end of reporting: takes what a node reports, hands it to the sink, and answers
- * when the sink has it. Forgets everything with no harm.
+ * The actor that receives node reports on a connector. It passes each message to the {@link ReportSink} and acknowledges the message once the sink has stored it. The actor can lose its state without harm.
  */
 public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
     private static final Logger LOG = LoggerFactory.getLogger(GatewayActor.class);
 
-    /** Opening an epoch is an event for ever, however short the datagram. */
+    /**
+     * The size in bytes that a hello message is charged against the rate limit. The datagram is small, but opening an epoch adds a permanent event to the journal.
+     */
     private static final int HELLO_BYTES = 32 * 1024;
 
     /**
-     * Without a failure, until it is said to be over: under load some reports pass, and others not.
+     * The time without a failure after which recovery is logged. The delay is needed because some reports succeed and others fail under load.
      */
     private static final Duration CALM = Duration.ofSeconds(10);
 
+/**
+     * The messages that the report gateway actor accepts.
+     */
     public sealed interface Command {}
 
-    /** What the records say now. */
+    /**
+     * Updates the gateway's view.
+     */
     record Believe(View view) implements Command {}
 
     /**
-     * A message that arrived.
-     *
-     * @param done to be run once, when it needs no more room
+     * A report message received from a node.
+     * @param done must be run exactly once, to release the message's slot in the queue
      */
     record Arrived(
             ReportRouter.Sender from,
@@ -109,7 +114,7 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
                 || !rates.take(view, from, cost(arrived))) {
             LOG.atDebug()
                     .addKeyValue("from", arrived.from().address())
-                    .log("report refused: of a stranger, or too many");
+                    .log("rejected a report: unknown sender or rate limit exceeded");
             arrived.done().run();
             return this;
         }
@@ -124,7 +129,9 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
         return this;
     }
 
-    /** Null for this node itself. */
+    /**
+     * Returns a node's journal quota, or null for the local node, which has no quota.
+     */
     private @Nullable JournalQuota share(View believed, Subject node) {
         var grant = believed.grant(node);
         if (grant == null || !grant.payload().isHub()) {
@@ -154,14 +161,14 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
             if (failed == null) {
                 LOG.atWarn()
                         .addKeyValue("cause", String.valueOf(answered.failure()))
-                        .log("reports can not be journaled now; their nodes send them again");
+                        .log("failed to write reports to the journal; the nodes will resend them");
             }
             failed = SteadyClock.CLOCK.instant();
             return this;
         }
         if (failed != null && failed.plus(CALM).isBefore(SteadyClock.CLOCK.instant())) {
             failed = null;
-            LOG.info("reports are journaled again");
+            LOG.info("reports are being written to the journal again");
         }
         receive(arrived.message());
         var body = ReportMessageCodec.encode(answer(arrived, receipt));
@@ -170,7 +177,9 @@ public final class GatewayActor extends AbstractBehavior<GatewayActor.Command> {
         return this;
     }
 
-    /** What is answered comes after what was reported. */
+    /**
+     * Advances the hybrid clock past the received reports, so that the response has a later timestamp.
+     */
     private void receive(ReportMessage.FromNode message) {
         if (message instanceof ReportMessage.Batch batch) {
             clock.observe(batch.reports().getLast().hlc(), wall.instant());

@@ -12,11 +12,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the connector to report to: one that can be reached, the same as long as it answers. One
- * with the authority reports to itself, and one without takes no reports. Owned by one thread.
+ * Selects the connector to which a node sends its reports, and stays with a reachable connector as long as it responds. Only connectors that run the authority accept reports, and such a connector reports to itself. Not thread-safe.
  */
 final class Gateways {
-    /** Silences in a row after which another one is tried. */
+    /**
+     * The number of consecutive timeouts after which the next connector is tried.
+     */
     private static final int PATIENCE = 3;
 
     private final Subject self;
@@ -32,7 +33,9 @@ final class Gateways {
         reached = peers;
     }
 
-    /** The address of the connector; null while there is none within reach. */
+    /**
+     * Returns the fabric address of the selected connector, or null if none is reachable.
+     */
     @Nullable IpAddress choose(View view, int silences) {
         var own = view.grant(self);
         if (own != null && takesReports(own.payload())) {
@@ -55,7 +58,9 @@ final class Gateways {
         return node.isConnector() && node.hasAuthority();
     }
 
-    /** Whether a believed connector has this fabric address and record key. */
+    /**
+     * Returns whether the view contains a connector that accepts reports and has the given fabric address and record key.
+     */
     static boolean isGateway(View view, IpAddress address, RecordKey key) {
         var node = view.nodeAt(address);
         var grant = node == null ? null : view.grant(node);

@@ -16,28 +16,42 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** A sink that lasts as long as its process, and remembers the latest reports alone. */
+/**
+ * An in-memory {@link ReportSink} that retains only the most recent reports.
+ */
 public final class MemorySink implements ReportSink {
     private final int max;
     private final Map<Subject, Inbox> inboxes = new HashMap<>();
     private final Deque<Journal> journal = new ArrayDeque<>();
 
-    /** A report, by its node and number; or what a node no longer has of what came before. */
+    /**
+     * An entry of the in-memory journal: either a numbered report of a node, or a gap for earlier reports that the node no longer has.
+     */
     public sealed interface Journal {
         Subject node();
     }
 
+/**
+     * A stored report, identified by its node, epoch and sequence number.
+     */
     public record Entry(Subject node, long epoch, long number, TimestampedReport what)
             implements Journal {}
 
+/**
+     * A gap in a node's report sequence, for reports that the node dropped before delivering them.
+     */
     public record Missed(Subject node, long epoch, Inbox.Missing missing) implements Journal {}
 
-    /** Remembers so many reports. */
+    /**
+     * Creates a sink that retains at most the given number of entries.
+     */
     public MemorySink(int max) {
         this.max = max;
     }
 
-    /** What was taken, oldest first. */
+    /**
+     * Returns the retained entries, oldest first.
+     */
     public synchronized List<Journal> journal() {
         return new ArrayList<>(journal);
     }

@@ -13,10 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The lines of an {@link Outbox}, on disk. What a call has written survives any crash; a call that
- * fails has written nothing that counts. What a crash tore or what rotted is left out, and said to
- * be {@link Found#damaged}; a copy of a file that is {@link Found#broken} is kept. Owned by one
- * thread, whose calls block on the disk.
+ * Stores the lines of an {@link Outbox} on disk. Data from a successful write survives any crash, and a failed write has no effect.
+ * <p>Torn or corrupt data is skipped when the file is read, and is reported as {@link Found#damaged}. A {@link Found#broken} file is backed up. Calls block on the disk. Not thread-safe.
  */
 public final class OutboxFile {
     static final String NAME = "outbox";
@@ -24,7 +22,9 @@ public final class OutboxFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutboxFile.class);
 
-    /** Below this size, in bytes, nothing is written anew to save room. */
+    /**
+     * The file size in bytes below which the file is never compacted.
+     */
     private static final long FLOOR = 256 * 1024;
 
     private final Disk disk;
@@ -33,10 +33,9 @@ public final class OutboxFile {
     private boolean ragged;
 
     /**
-     * What a file held.
-     *
-     * @param damaged whether there may have been more; also when there was no file
-     * @param broken whether that is more than the torn end which a crash leaves
+     * The content of an outbox file at the time it was opened.
+     * @param damaged whether lines may be missing; also true if the file did not exist
+     * @param broken whether the damage is more than the torn tail that a crash leaves
      */
     public record Found(List<OutboxLine> lines, boolean damaged, boolean broken) {
         public Found {
@@ -51,7 +50,9 @@ public final class OutboxFile {
         this.ragged = found.damaged();
     }
 
-    /** Reads the file on a disk that is the caller's to lock and to close. */
+    /**
+     * Reads the outbox file from a disk. The caller is responsible for locking and closing the disk.
+     */
     public static OutboxFile open(Disk disk) throws IOException {
         if (!disk.list().contains(NAME)) {
             return new OutboxFile(disk, new Found(List.of(), true, false), 0);
@@ -64,7 +65,9 @@ public final class OutboxFile {
         return new OutboxFile(disk, found, content.length);
     }
 
-    /** A crash leaves a tail that cannot be read, and nothing behind it. */
+    /**
+     * Parses the file. An unreadable tail is expected after a crash, but valid data after unreadable data indicates corruption.
+     */
     private static Found read(byte[] content) {
         var lines = new ArrayList<OutboxLine>();
         int good = 0;
@@ -89,12 +92,14 @@ public final class OutboxFile {
         return new Found(lines.subList(0, follow), damaged || broken, broken);
     }
 
-    /** One copy, or a disk that rots would fill up with them. */
+    /**
+     * Backs up a corrupt file. Only one backup is retained, so that a failing disk does not fill up with copies.
+     */
     private static void keepAside(Disk disk, byte[] content) {
         try {
             disk.replace(ASIDE, out -> out.write(content));
         } catch (IOException notNow) {
-            LOG.atWarn().setCause(notNow).log("A broken outbox could not be kept aside");
+            LOG.atWarn().setCause(notNow).log("failed to back up the corrupt outbox");
         }
     }
 
@@ -102,7 +107,9 @@ public final class OutboxFile {
         return found;
     }
 
-    /** Returns when what is pending is on disk. */
+    /**
+     * Writes the pending lines, and returns once they are durable.
+     */
     public void write(Outbox.Pending pending) throws IOException {
         switch (pending) {
             case Outbox.Nothing _ -> {}
@@ -111,7 +118,9 @@ public final class OutboxFile {
         }
     }
 
-    /** Whether most of the file is outdated, when so many bytes are not. */
+    /**
+     * Returns whether the file should be compacted because most of it is obsolete, given the number of bytes that are still live.
+     */
     public boolean isLoose(long live) {
         return end > Math.max(FLOOR, 2 * live);
     }

@@ -13,10 +13,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of an outbox as bytes: the length of the body, a checksum (CRC-32C) over it and its place
- * in the file, and the body: a kind, an epoch, a number, and what the kind adds. Big-endian.
- *
- * @param line null when it is whole, and yet nothing that an outbox writes
+ * The on-disk encoding of one outbox line. A frame consists of the body's length, a CRC-32C checksum over the file offset and the body, and the body itself. The body has a kind, an epoch, a number and kind-specific data. All integers are big-endian.
+ * @param line the decoded line, or null if the checksum is valid but the body is not a valid outbox line
  */
 record OutboxFrame(@Nullable OutboxLine line, int size) {
     private static final int HEAD = 8;
@@ -27,7 +25,9 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
     private static final byte KIND_ENTRY = 2;
     private static final byte KIND_ACKNOWLEDGED = 3;
 
-    /** What is written at a place. */
+    /**
+     * Encodes a line as a frame for the given file offset.
+     */
     static byte[] at(long place, OutboxLine line) {
         return at(place, body(line));
     }
@@ -40,7 +40,9 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
                 .array();
     }
 
-    /** What was written at a place; null when it is not there, or not whole. */
+    /**
+     * Decodes the frame at the given file offset, or returns null if there is no intact frame.
+     */
     static @Nullable OutboxFrame read(byte[] file, int place) {
         if (file.length - place < HEAD + FIXED) {
             return null;
@@ -99,7 +101,7 @@ record OutboxFrame(@Nullable OutboxLine line, int size) {
                     };
             return line != null && line.isPossible() ? line : null;
         } catch (MalformedRecord | BufferUnderflowException | IllegalArgumentException garbage) {
-            return null; // or of another version
+            return null; // invalid, or written by another version
         }
     }
 

@@ -9,14 +9,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Counts what was refused, by who sent it and why, so that a neighbour that sends nonsense all day
- * makes a few reports. Thread-safe.
+ * Counts rejected gossip messages by sender and reason, so that a neighbor that keeps sending invalid data causes only a few reports. Thread-safe.
  */
 public final class Refusals {
-    /** Pairs of sender and reason; what is beyond counts together. */
+    /**
+     * The maximum number of distinct pairs of sender and reason. Further pairs share one counter.
+     */
     private static final int PAIRS_MAX = 32;
 
-    private static final Pair OTHERS = new Pair("others", "for several reasons");
+    private static final Pair OTHERS = new Pair("others", "various reasons");
 
     private final Map<Pair, Integer> counts = new LinkedHashMap<>();
 
@@ -28,7 +29,9 @@ public final class Refusals {
         counts.merge(apart ? pair : OTHERS, 1, Math::addExact);
     }
 
-    /** What was refused since the last call. */
+    /**
+     * Returns the reports for the rejections since the last call, and resets the counters.
+     */
     public synchronized List<Report> take() {
         var reports =
                 counts.entrySet().stream()

@@ -8,8 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where reports wait for the outbox. Whoever reports never waits: what finds no room is counted,
- * telemetry first. Thread-safe.
+ * A bounded queue of reports that wait to be added to the outbox. Submitting never blocks: reports that do not fit are dropped and counted, and telemetry is dropped first. Thread-safe.
  */
 public final class ReportQueue {
     private final int max;
@@ -18,9 +17,8 @@ public final class ReportQueue {
     private long shed;
 
     /**
-     * What has come in.
-     *
-     * @param dropped how many more did, and found no room
+     * The reports that were drained from the queue.
+     * @param dropped the number of further reports that were dropped because the queue was full
      */
     public record Taken(List<Report> reports, long dropped) {
         public Taken {
@@ -28,7 +26,9 @@ public final class ReportQueue {
         }
     }
 
-    /** Has room for so many, and for half as many when it is telemetry that comes. */
+    /**
+     * Creates a queue with the given capacity. Telemetry is only accepted while the queue is less than half full.
+     */
     public ReportQueue(int max) {
         this.max = max;
     }
@@ -51,7 +51,9 @@ public final class ReportQueue {
         return new Backlog(waiting.size(), shed);
     }
 
-    /** All that waits, which then waits no more. */
+    /**
+     * Removes and returns all queued reports.
+     */
     public synchronized Taken take() {
         var taken = new Taken(waiting, dropped);
         waiting = new ArrayList<>();

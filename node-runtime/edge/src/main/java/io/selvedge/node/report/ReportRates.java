@@ -10,16 +10,17 @@ import io.selvedge.replication.gossip.SignedDatagram;
 import io.selvedge.replication.trust.View;
 
 /**
- * What a node may report in the long run; it keeps the rest on its own disk. Each message is a
- * commit of the journal, and edges are many; a connector tells of all their tunnels. Owned by one
- * thread.
+ * Rate-limits the report bytes that each node may send. A node stores the excess on its own disk and sends it later.
+ * <p>Edge nodes get a lower limit, because there are many of them and each message causes a journal commit. Other nodes get a higher limit, because a connector reports on the tunnels of all its edge nodes. Not thread-safe.
  */
 final class ReportRates {
     private final KeyedLimiter<Subject> ofEdges = new KeyedLimiter<>(FloodLimits.EDGE_REPORT_BYTES);
     private final KeyedLimiter<Subject> ofOthers =
             new KeyedLimiter<>(FloodLimits.CLOUD_REPORT_BYTES);
 
-    /** Whether so many bytes may be looked at; if so, they count. */
+    /**
+     * Returns whether a node may send the given number of bytes now, and charges them to the node if so.
+     */
     boolean take(View view, Subject from, int bytes) {
         var grant = view.grant(from);
         var rates = grant == null || grant.payload().isEdge() ? ofEdges : ofOthers;

@@ -26,9 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sorts what arrives: to the outbox, or to the gateway. Lets in what a believed node signed and
- * sent from its own fabric address. Each has room for a bounded number of messages; the rest is
- * lost, as any datagram may be. Owned by the thread that listens; never blocks.
+ * Authenticates incoming report datagrams and routes them to the outbox or to the gateway.
+ * <p>A datagram is only accepted if a trusted node signed it and sent it from its own fabric address. Each destination has a bounded queue, and excess datagrams are dropped. Must only be used by the listener thread, and never blocks.
  */
 final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private static final Logger LOG = LoggerFactory.getLogger(ReportRouter.class);
@@ -47,13 +46,14 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     private final Receiver receiver;
 
     /**
-     * Who sent a datagram, proven.
-     *
+     * The authenticated sender of a datagram.
      * @param bytes the size of the datagram
      */
     record Sender(IpAddress address, RecordKey key, int bytes) {}
 
-    /** Told of each message; {@code done} is to be run once, when it is dealt with. */
+    /**
+     * Receives each accepted message. The receiver must run {@code done} exactly once, after it has handled the message.
+     */
     interface Receiver {
         void answer(Sender from, ReportMessage.FromGateway message, Runnable done);
 
@@ -61,7 +61,8 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
     }
 
     /**
-     * @param view what is believed now; null before anything is
+     * Creates a router for the given local node.
+     * @param view returns the current view, or null if there is none yet
      */
     ReportRouter(Subject self, Supplier<@Nullable View> view, Receiver receiver) {
         this.self = self;
@@ -69,12 +70,16 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
         this.receiver = receiver;
     }
 
-    /** What nodes report, on its way to the gateway. */
+    /**
+     * Returns the backlog of node reports that wait for the gateway.
+     */
     Backlog reports() {
         return toGateway.backlog();
     }
 
-    /** What gateways answer, on its way to the outbox. */
+    /**
+     * Returns the backlog of gateway responses that wait for the outbox.
+     */
     Backlog answers() {
         return toOutbox.backlog();
     }
@@ -86,7 +91,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
             var sender = new Sender(from, envelope.sender(), datagram.size());
             var body = mayBeHeard(sender) ? envelope.open(verifier) : null;
             if (body == null) {
-                LOG.atDebug().addKeyValue("from", from).log("refused: a stranger's, or too many");
+                LOG.atDebug().addKeyValue("from", from).log("rejected a report datagram: unknown sender or rate limit exceeded");
                 return;
             }
             switch (ReportMessageCodec.decode(body)) {
@@ -102,7 +107,7 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
                 }
             }
         } catch (MalformedRecord malformed) {
-            LOG.atDebug().addKeyValue("from", from).log("refused: {}", malformed.getMessage());
+            LOG.atDebug().addKeyValue("from", from).log("rejected a malformed report datagram: {}", malformed.getMessage());
         }
     }
 
@@ -131,7 +136,9 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
         return keeps;
     }
 
-    /** Whether this node may report there, and so needs to hear as much as it has said. */
+    /**
+     * Returns whether a node may be this node's gateway. A gateway's messages are exempt from the message rate limit, because this node needs a response to each report.
+     */
     private boolean mayAnswer(View believed, Subject node, NodeGrant grant) {
         var own = believed.grant(self);
         return (own != null && Gateways.takesReports(own.payload()))
@@ -139,7 +146,9 @@ final class ReportRouter implements BiConsumer<IpAddress, Bytes> {
                 : Gateways.takesReports(grant);
     }
 
-    /** For a bounded number of messages. Thread-safe. */
+    /**
+     * Limits the number of messages in flight to one destination. Thread-safe.
+     */
     private static final class Room {
         private final Semaphore places = new Semaphore(FloodLimits.MAX_QUEUED_REPORTS);
         private final AtomicLong shed = new AtomicLong();

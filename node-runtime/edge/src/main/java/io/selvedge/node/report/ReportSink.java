@@ -8,15 +8,12 @@ import io.selvedge.wire.ReportMessage;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Where a gateway hands what nodes report, proven to be theirs. Takes each number once, as {@link
- * io.selvedge.report.Inbox} says. Thread-safe; calls do not block.
+ * The destination to which a gateway passes authenticated node reports. Each report number is accepted only once, as defined by {@link io.selvedge.report.Inbox}. Implementations must be thread-safe and must not block.
  */
 public interface ReportSink {
     /**
-     * Hands over a message of a node.
-     *
-     * @return completed once what the receipt says is durable; when it fails nothing was taken, or
-     *     nobody knows, and the node will say it again
+     * Submits a message from a node.
+     * @return a stage that completes once the state in the receipt is durable; if it fails, the message may or may not have been stored, and the node will resend it
      */
     CompletionStage<Receipt> hand(Subject node, ReportMessage.FromNode message);
 }

@@ -37,38 +37,50 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shell around {@link Outbox}: fills it from the intake, puts it on disk, sends what is due to
- * a connector within reach, and takes the acknowledgements. Runs on a thread of its own, because
- * disks block. A disk that fails costs the reports their durability, never their order.
+ * The actor that runs a node's {@link Outbox}. It moves reports from the queue to the outbox, writes them to disk, sends them to a reachable connector and processes the acknowledgements.
+ * <p>The actor runs on a dedicated thread, because disk I/O blocks. If the disk fails, reports lose their durability but never their order.
  */
 public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
-    /** How long reports gather before they are put on disk together. */
+    /**
+     * The interval at which queued reports are written to disk as a batch.
+     */
     private static final Duration TICK = Duration.ofMillis(500);
 
     private static final int REFUSALS_EVERY = 20;
 
-    /** Reports that wait in an outbox which has room, however small it is. */
+    /**
+     * The outbox depth at or below which the outbox has free space, even with the smallest allowed size.
+     */
     private static final int FEW = 48;
 
-    /** Ticks between two tries of a disk that fails. */
+    /**
+     * The number of ticks between two retries after a disk error.
+     */
     private static final int DISK_PAUSE = 10;
 
     private static final String OUTBOX = "outbox";
     private static final String CLOCK = "clock";
     private static final String BROKEN =
-            "the outbox held what no node writes: what could be read of it goes on, and a copy is"
-                    + " kept beside it as "
-                    + OutboxFile.ASIDE;
+            "the report outbox was corrupt: the readable reports will still be" + " sent, and the file was backed up as " + OutboxFile.ASIDE;
 
+/**
+     * The messages that the reports actor accepts.
+     */
     public sealed interface Command {}
 
-    /** The machine holds the node's fabric address: datagrams can be sent. */
+    /**
+     * Signals that the host has the node's fabric address, so the report socket can be bound.
+     */
     public record Bindable(IpAddress address) implements Command {}
 
-    /** What the records say now. */
+    /**
+     * Updates the actor's view.
+     */
     public record Believe(View view) implements Command {}
 
-    /** The peers that can be reached now. */
+    /**
+     * Updates the set of peers that are currently reachable.
+     */
     public record Reach(SortedSet<Subject> peers) implements Command {
         public Reach {
             peers = new TreeSet<>(peers);
@@ -82,10 +94,9 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private record Tick() implements Command {}
 
     /**
-     * What it works with.
-     *
-     * @param nonce never the same in two lives of the node
-     * @param sink where reports of others go; null on a node that is no connector
+     * The dependencies of the {@link ReportsActor}.
+     * @param nonce a value that is different for every start of the node
+     * @param sink receives the reports of other nodes; null if this node is not a gateway
      */
     public record Parts(
             Subject self,
@@ -107,8 +118,9 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
     private final Gateways gateways;
     private final ClockSkewCheck time;
     private final @Nullable ActorRef<GatewayActor.Command> gateway;
-    private volatile @Nullable Transport transport; // the transport's threads ask for it, too
-    private volatile @Nullable View view; // as above
+    private volatile @Nullable Transport transport; // volatile because the transport's threads also
+                                                    // read it
+    private volatile @Nullable View view; // volatile because the transport's threads also read it
     private @Nullable String failure;
     private int ticks;
     private int diskPause;
@@ -133,7 +145,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         if (found.broken()) {
             parts.board().faults().say(OUTBOX, BROKEN);
         }
-        outbox.add(new Report.Started(Cause.of("the node's process started")), now());
+        outbox.add(new Report.Started(Cause.of("the node agent started")), now());
         var sink = parts.sink();
         this.gateway =
                 sink == null
@@ -143,13 +155,16 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
                                 "gateway",
                                 DispatcherSelector.defaultDispatcher());
         if (gateway != null) {
-            context.watch(gateway); // Its end is this one's, which starts both anew.
+            context.watch(gateway); // If the gateway stops, this actor fails and both are
+                                    // restarted.
         }
         parts.board().watch("intake", parts.intake()::backlog);
         timers.startTimerWithFixedDelay(new Tick(), TICK);
     }
 
-    /** Takes the disk, and goes on from what is there. */
+    /**
+     * Creates the actor's behavior, which locks the disk and resumes from the stored outbox.
+     */
     public static Behavior<Command> create(Parts parts) {
         return Behaviors.setup(context ->
                 Behaviors.withTimers(timers -> {
@@ -157,7 +172,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
                     try {
                         return new ReportsActor(context, timers, parts);
                     } catch (IOException | RuntimeException failed) {
-                        parts.disk().close(); // or the next start would find it taken
+                        parts.disk().close(); // otherwise the next start would find the disk locked
                         throw failed;
                     }
                 }));
@@ -219,7 +234,9 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         }
     }
 
-    /** What did not rest on disk ends with it. */
+    /**
+     * Notifies the core that reports may have been lost, because a restart discards those that were not yet on disk.
+     */
     private Behavior<Command> onRestart() throws IOException {
         parts.core().accept(new NodeInput.ReportsDelivered(false));
         return release();
@@ -251,7 +268,9 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         return this;
     }
 
-    /** A disk that fails is tried again, and until then nothing that is new is sent. */
+    /**
+     * Writes the outbox's pending lines to disk. After a disk error the write is retried later, and new reports are not sent until it succeeds.
+     */
     private void write() {
         if (diskPause > 0 && --diskPause > 0) {
             return;
@@ -269,7 +288,7 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
             failure = String.valueOf(notNow.getMessage());
             parts.board()
                     .faults()
-                    .say("reports-disk", "the disk takes no reports, so they wait: " + failure);
+                    .say("reports-disk", "failed to write reports to disk, so their delivery is delayed: " + failure);
             diskPause = DISK_PAUSE;
         }
     }
@@ -315,7 +334,9 @@ public final class ReportsActor extends AbstractBehavior<ReportsActor.Command> {
         return parts.wall().instant();
     }
 
-    /** Hands what arrived to the actors. */
+    /**
+     * Forwards received messages to this actor or to the gateway actor.
+     */
     private final class Receiver implements ReportRouter.Receiver {
         private final ActorRef<Command> self;
 

@@ -8,8 +8,7 @@ import java.io.IOException;
 import java.util.function.BiConsumer;
 
 /**
- * A way for datagrams between fabric addresses. Any may be lost, doubled or late, and whoever sends
- * is not told. Thread-safe.
+ * An unreliable datagram transport between fabric addresses. Datagrams may be lost, duplicated or delayed without notice to the sender. Implementations must be thread-safe.
  */
 public interface Transport extends AutoCloseable {
     void send(IpAddress to, Bytes datagram);
@@ -17,13 +16,14 @@ public interface Transport extends AutoCloseable {
     @Override
     void close() throws IOException;
 
-    /** Opens transports. */
+    /**
+     * A factory for transports.
+     */
     @FunctionalInterface
     interface Opener {
         /**
-         * Listens at a fabric address of this machine.
-         *
-         * @param received told the sender and the bytes, on any thread; must not block
+         * Opens a transport that listens on a fabric address of this host.
+         * @param received receives the sender and the content of each datagram; may be called on any thread and must not block
          */
         Transport open(IpAddress own, BiConsumer<IpAddress, Bytes> received) throws IOException;
     }

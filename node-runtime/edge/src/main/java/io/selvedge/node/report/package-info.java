@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * How a node's reports reach the authority: the outbox on disk, the datagrams to a gateway, and on
- * a connector the gateway itself. {@link io.selvedge.node.report.ReportsActor} is the way in.
- * Nothing here makes planning or gossip wait: what they report goes to an {@link
- * io.selvedge.node.report.ReportQueue}, which never blocks.
+ * Delivers a node's reports to the authority. The package contains the on-disk outbox, the datagram transport to a gateway, and the gateway that runs on connectors. {@link io.selvedge.node.report.ReportsActor} is the entry point. Planning and gossip never wait for this package: they submit reports to a non-blocking {@link io.selvedge.node.report.ReportQueue}.
  */
 @NullMarked
 package io.selvedge.node.report;

@@ -20,21 +20,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells which pods run whenever that changes. Each that comes or goes takes or frees an address, of
- * which the kernel tells at once; what becomes of its containers is asked for, and oftener while no
- * API can tell. A thread of its own does it, so that a runtime that hangs holds up no rule.
+ * Notifies a listener whenever the set of running pods changes.
+ * <p>A pod that starts or stops allocates or frees an address lease, which a file system watch detects immediately. The state of the containers is polled, more frequently while the cloud is unreachable. The watch uses its own thread, so that a hung container runtime does not delay rule updates.
  */
 final class PodWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PodWatch.class);
     private static final Duration CALM = Duration.ofSeconds(5);
     private static final Duration CUT_OFF = Duration.ofSeconds(1);
 
-    /** So often, and so many times, after an address was taken or freed. */
+    /**
+     * The polling interval after an address lease has changed. It applies to the next {@link #STIRRED_LOOKS} polls.
+     */
     private static final Duration STIRRED = Duration.ofMillis(200);
 
     private static final int STIRRED_LOOKS = 25;
 
-    /** For which the last word stands when nobody tells, as while a runtime restarts. */
+    /**
+     * The time for which the last pod list stays valid if the source does not respond, for example while the container runtime restarts.
+     */
     private static final Duration SILENCE = Duration.ofSeconds(20);
 
     private final PodSource source;
@@ -83,7 +86,9 @@ final class PodWatch implements AutoCloseable {
         }
     }
 
-    /** Null where the kernel has no watch to spare: then it is asked each second. */
+    /**
+     * Returns a new file system watch service, or null if the kernel has no watches left. Without a watch, the pods are polled every second.
+     */
     private @Nullable WatchService events() {
         try {
             return leases.getFileSystem().newWatchService();
@@ -92,7 +97,9 @@ final class PodWatch implements AutoCloseable {
         }
     }
 
-    /** Null before the first pod, which makes the folder. */
+    /**
+     * Watches the lease directory. Returns null if it does not exist yet; it is created with the first pod.
+     */
     private @Nullable WatchKey register(@Nullable WatchService events) {
         try {
             return events == null ? null : leases.register(events, ENTRY_CREATE, ENTRY_DELETE);

@@ -36,21 +36,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a machine's service rules as records and probes have them, and has the node say which pods
- * it runs and how far its peers are. Its actor and the simulator tell it what happens, and let it
- * {@link #look} when that is due. Blocks; owned by one thread.
+ * Reconciles a host's service rules with the records and the probe results. Also publishes which pods run on the node, and the latency to its peers.
+ * <p>The services actor or the simulator passes in events and calls {@link #look} when work is due. Calls block. Not thread-safe.
  */
 public final class ServiceController {
-    /** The name of its faults and operations. */
+    /**
+     * The component name under which service faults and operations are reported.
+     */
     public static final String PART = "services";
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceController.class);
     private static final long RIVAL_MILLIS = 30_000;
 
-    /** In which a process that has started measures how far its peers are. */
+    /**
+     * The time after startup, in milliseconds, during which peer latencies are measured before they are first published.
+     */
     private static final long MEASURING_MILLIS = 10_000;
 
-    /** So many fit a record. */
+    /**
+     * The maximum number of peer latencies, which is the number that fits in one record.
+     */
     private static final int LINKS_MAX = 200;
 
     private final Parts parts;
@@ -68,7 +73,9 @@ public final class ServiceController {
     private long retry;
     private long rivalDue;
 
-    /** What the machine has. */
+    /**
+     * The known state of the service rules on the host.
+     */
     private enum Held {
         UNKNOWN,
         DOUBTED,
@@ -77,12 +84,11 @@ public final class ServiceController {
     }
 
     /**
-     * What it works with.
-     *
-     * @param rules whether the node has any; it tells of its pods either way
-     * @param core told what the node has to say
-     * @param names told what these are made of, before the rules take their time
-     * @param millis of a clock that never jumps
+     * The dependencies of the {@link ServiceController}.
+     * @param rules whether the node programs service rules; it publishes its pods in either case
+     * @param core receives the payloads that the node publishes in its own records
+     * @param names receives the data for DNS responses, before the slower rule update
+     * @param millis a monotonic clock in milliseconds
      */
     public record Parts(
             boolean rules,
@@ -107,13 +113,17 @@ public final class ServiceController {
         links.probed(now.peers(), parts.millis().getAsLong());
     }
 
-    /** These pods run; null when nobody can tell. */
+    /**
+     * Updates the list of running pods. Null means that the list is unavailable.
+     */
     public void run(PodSource.@Nullable Reading now) {
         pods = now;
         podsRead = true;
     }
 
-    /** Somebody else may have changed the rules. */
+    /**
+     * Checks whether another program may have changed the rules, and if so makes the next reconcile pass verify all of them.
+     */
     public void doubt() {
         try {
             if (held == Held.PLANNED && !parts.table().isUntouched()) {
@@ -124,12 +134,16 @@ public final class ServiceController {
         }
     }
 
-    /** Whether there are services for which it matters which pods run. */
+    /**
+     * Returns whether there are services and this node manages its pods' network, so that the running pods need to be watched.
+     */
     public boolean isServing() {
         return told != null && !told.services().isEmpty() && !told.plan().cni().isEmpty();
     }
 
-    /** Whether no packet passes to the cloud. */
+    /**
+     * Returns whether this node has lost its connection to the cloud, that is, to all connectors.
+     */
     public boolean isCutOff() {
         var now = told;
         var own = now == null ? null : now.view().grant(now.plan().self());
@@ -148,7 +162,9 @@ public final class ServiceController {
                 : known.stream().allMatch(Health.DEAD::equals);
     }
 
-    /** Does what is due; gives in how many milliseconds more is, if nothing happens. */
+    /**
+     * Performs all work that is due. Returns the number of milliseconds until the next call is due if no event occurs.
+     */
     public long look() {
         var now = told;
         long millis = parts.millis().getAsLong();
@@ -193,7 +209,7 @@ public final class ServiceController {
         } catch (IOException failed) {
             parts.board()
                     .faults()
-                    .say(PART, "their rules are not as planned: " + failed.getMessage());
+                    .say(PART, "failed to apply the service rules: " + failed.getMessage());
             held = Held.UNKNOWN;
             retry = millis + backoff.pause().toMillis();
             backoff = backoff.doubled();
@@ -204,7 +220,7 @@ public final class ServiceController {
     private void remove() throws IOException {
         standing = null;
         if (held != Held.NOTHING) {
-            note(parts.table().remove(), "there are none");
+            note(parts.table().remove(), "no service rules are needed");
             parts.board().notes().clear(PART);
             held = Held.NOTHING;
         }
@@ -232,7 +248,7 @@ public final class ServiceController {
             }
             return true;
         } catch (IOException unfit) {
-            LOG.debug("a change does not fit the table; all of it is looked at", unfit);
+            LOG.debug("failed to apply an incremental change to the service table; resyncing" + " the whole table", unfit);
             return false;
         }
     }
@@ -284,7 +300,9 @@ public final class ServiceController {
         return truth == null ? Long.MAX_VALUE : truth.due();
     }
 
-    /** A connector's peers are too many, and each measures the way to it. */
+    /**
+     * Publishes the latencies to Community peers. Paths to and from connectors are omitted, because a connector has too many peers and each peer measures its own path to the connector.
+     */
     private long tellOfLinks(NodeEffect.KeepServices now, long millis) {
         if (millis < started + MEASURING_MILLIS) {
             return started + MEASURING_MILLIS;
@@ -303,7 +321,9 @@ public final class ServiceController {
         return Long.MAX_VALUE;
     }
 
-    /** A node that has nothing to say, and never had, writes no record. */
+    /**
+     * Publishes a payload if it has changed. A node that has never had anything to publish writes no record.
+     */
     private void say(Payload now, Payload believed) {
         if (!now.equals(said.getOrDefault(now.type(), believed))) {
             said.put(now.type(), now);

@@ -27,16 +27,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shell of the {@link ServiceController}. It has a thread of its own, so that no endpoint waits
- * for a pass over the machine; of news that came meanwhile it takes the last.
+ * The actor that runs the {@link ServiceController}. It has a dedicated thread, so that endpoint changes do not wait for the host's reconcile pass. Updates that arrive while it is busy are coalesced.
  */
 public final class ServicesActor extends AbstractBehavior<ServicesActor.Command> {
-    /** For what another does in several steps, and between two repairs of what it keeps undoing. */
+    /**
+     * The delay before checking the rules after a foreign change. It lets the other program finish a multi-step change, and limits the repair rate if that program keeps reverting the rules.
+     */
     private static final Duration SETTLING = Duration.ofMillis(100);
 
+/**
+     * The messages that the services actor accepts.
+     */
     public sealed interface Command {}
 
-    /** What the rules are to be made of from now on. */
+    /**
+     * Updates the services, view, plan and probe results from which the rules are computed.
+     */
     public record Keep(NodeEffect.KeepServices news) implements Command {}
 
     private record Running(PodSource.@Nullable Reading pods) implements Command {}
@@ -47,18 +53,21 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
 
     private record Look() implements Command {}
 
-    /** Opens a table. */
+    /**
+     * A factory for the service table.
+     */
     @FunctionalInterface
     public interface Tables {
-        /** Has {@code touched} run, by any thread, when another may have changed it. */
+        /**
+         * Opens the service table. The {@code touched} callback runs, on any thread, when another program may have changed the table.
+         */
         ServiceTable open(Runnable touched) throws IOException;
     }
 
     /**
-     * What it works with.
-     *
-     * @param rules whether the node has any; it tells of its pods either way
-     * @param leases the folder that changes when pods come and go
+     * The dependencies of the {@link ServicesActor}.
+     * @param rules whether the node programs service rules; it publishes its pods in either case
+     * @param leases the directory of pod address leases, which changes when pods start or stop
      */
     public record Parts(
             boolean rules,
@@ -161,7 +170,7 @@ public final class ServicesActor extends AbstractBehavior<ServicesActor.Command>
 
     private Behavior<Command> onFailure() {
         parts.board().heartbeats().rest(ServiceController.PART);
-        parts.board().faults().say(ServiceController.PART, "a bug, which the log shows");
+        parts.board().faults().say(ServiceController.PART, "internal error, see the node's log");
         return stop();
     }
 

@@ -20,12 +20,10 @@ import java.security.PrivateKey;
 import java.util.List;
 
 /**
- * Who a node is, from the folder it was handed when it was enrolled.
- *
- * @param root the key that says whom to trust
- * @param ikeKeyFile the private key that the IKE daemon is given
- * @param records signed records to start from: settings, its own grant, the connectors' grants, and
- *     the root's word whom to trust
+ * A node's identity, loaded from its enrollment directory.
+ * @param root the fabric's root key, which determines the trusted authorities
+ * @param ikeKeyFile the file with the private key for the IKE daemon
+ * @param records the initial signed records: the fabric's settings, the node's own grant, the connectors' grants and the root's list of trusted authorities
  */
 public record Identity(
         Subject subject,
@@ -38,7 +36,10 @@ public record Identity(
         records = List.copyOf(records);
     }
 
-    /** Reads an enrolment; an {@link IllegalArgumentException} says what is missing in it. */
+    /**
+     * Loads the identity from an enrollment directory.
+     * @throws IllegalArgumentException if a file or the node's grant is missing
+     */
     public static Identity load(Path enrolment) throws IOException {
         var root =
                 RecordKey.ofHex(
@@ -52,9 +53,7 @@ public record Identity(
         var grant = self == null ? null : believed.grant(self);
         if (self == null || grant == null) {
             throw new IllegalArgumentException(
-                    enrolment
-                            + ": under its root.pub nobody grants this node's record key; enrol"
-                            + " the node again");
+                    enrolment + " contains no grant for this node's record key that is trusted" + " under root.pub; enroll the node again");
         }
         return new Identity(
                 self,
@@ -65,7 +64,9 @@ public record Identity(
                 records);
     }
 
-    /** The private half of its IKE key. */
+    /**
+     * Reads the node's private IKE key.
+     */
     public PrivateKey ikeKey() throws IOException {
         return IkeKeys.privateOf(SecretFile.text(ikeKeyFile));
     }
@@ -73,7 +74,7 @@ public record Identity(
     private static Path present(Path enrolment, String name) {
         var file = enrolment.resolve(name);
         if (!Files.isRegularFile(file)) {
-            throw new IllegalArgumentException(file + " is missing; enrol the node again");
+            throw new IllegalArgumentException(file + " is missing; enroll the node again");
         }
         return file;
     }

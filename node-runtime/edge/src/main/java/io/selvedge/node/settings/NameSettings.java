@@ -18,14 +18,15 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * What a node's name server rests on, documented in {@code reference.conf}.
- *
- * @param openAddresses where strangers may ask; none for the gateways of a connector
- * @param openPort 0 for nowhere
+ * The settings of a node's DNS server, which are documented in {@code reference.conf}.
+ * @param openAddresses the addresses on which external clients may send queries; if empty, a connector uses its pod gateway addresses
+ * @param openPort the port for external clients, or 0 to disable external queries
  */
 public record NameSettings(
         boolean enabled, DnsServer.Settings server, List<IpAddress> openAddresses, int openPort) {
-    /** RFC 7766, 6.2.3: in the order of seconds. */
+    /**
+     * The idle timeout for TCP connections. RFC 7766, section 6.2.3, recommends a timeout on the order of seconds.
+     */
     private static final Duration IDLE = Duration.ofSeconds(10);
 
     static NameSettings of(Config node) {
@@ -72,7 +73,9 @@ public record NameSettings(
                 within("global.port", dns.getInt("global.port"), 65_535));
     }
 
-    /** Where pods ask; none when it is off. */
+    /**
+     * Returns the addresses to which pods send DNS queries, or an empty list if the DNS server is disabled.
+     */
     public List<IpAddress> addresses() {
         return enabled ? server.resolve().zones().addresses() : List.of();
     }
@@ -82,7 +85,7 @@ public record NameSettings(
         var inet = address.toInetAddress();
         if (!address.isOfUseToOthers() && (address.isV6() || !inet.isLinkLocalAddress())) {
             throw new IllegalArgumentException(
-                    "no pod can ask at %s: write one as 169.254.25.10 or fd00::25:10"
+                    ("pods cannot send DNS queries to %s: use an address such as" + " 169.254.25.10 or fd00::25:10")
                             .formatted(text));
         }
         return address;
@@ -100,11 +103,11 @@ public record NameSettings(
                             .toList();
             if (zone.isIn(zones.domain()) || zone.isIn(ZoneSettings.GLOBAL)) {
                 throw new IllegalArgumentException(
-                        "this node answers for %s itself: leave it out".formatted(zone));
+                        ("the zone %s cannot be forwarded, because this node serves" + " it itself: remove the entry").formatted(zone));
             }
             if (to.isEmpty() || forwards.put(zone, to) != null) {
                 throw new IllegalArgumentException(
-                        "name %s once, with at least one upstream".formatted(zone));
+                        ("the zone %s must be listed only once and must have at" + " least one upstream").formatted(zone));
             }
         }
         return forwards;

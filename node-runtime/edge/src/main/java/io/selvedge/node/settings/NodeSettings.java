@@ -19,14 +19,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a node, documented in {@code reference.conf}.
- *
+ * The settings of a node, which are documented in {@code reference.conf}.
  * @param probeNamespace the network namespace of the probe pod
- * @param outboxBytes what reports may take that wait to be acknowledged
- * @param lan null on nodes that announce nothing on their LANs
- * @param apiPort where cloud nodes answer about what the authority decided
- * @param metricsPort where monitoring may ask on this machine; 0 for nowhere but the node's socket
- * @param all everything that was set, for those who read settings of their own from it
+ * @param outboxBytes the maximum total size of unacknowledged reports
+ * @param lan the settings for LAN announcements, or null if they are disabled
+ * @param apiPort the port of the authority's API on cloud nodes
+ * @param metricsPort the local port for metrics and health checks, or 0 to serve them only on the node's socket
+ * @param all the complete configuration, for components that read their own settings
  */
 public record NodeSettings(
         String name,
@@ -48,24 +47,35 @@ public record NodeSettings(
         int apiPort,
         int metricsPort,
         Config all) {
-    /** Those of the node of a machine, where nobody names others. */
+    /**
+     * The default path of the node's configuration file.
+     */
     public static final Path INSTALLED = Path.of("/etc/selvedge/node.conf");
 
     private static final String SOCKET = "node.sock";
 
-    /** Where the kernel says whether IPv6 is switched off; not there when it has none. */
+    /**
+     * The sysctl that disables IPv6. The file does not exist if the kernel has no IPv6 support.
+     */
     private static final Path NO_IPV6 = Path.of("/proc/sys/net/ipv6/conf/all/disable_ipv6");
 
     private static final long OUTBOX_MIN = 64 * 1024;
     private static final long OUTBOX_MAX = 64 * 1024 * 1024;
 
-    /** How often to look, and how long to wait after a failure. */
+    /**
+     * The interval between periodic reconcile passes, and the backoff after a failed pass.
+     */
     public record Reconcile(Duration interval, Backoff backoff) {}
 
-    /** Where nodes of one site find each other. */
+    /**
+     * The settings for the LAN announcements through which the nodes of a site discover each other.
+     */
     public record LanSettings(int port) {}
 
-    /** Reads a file; an {@link IllegalArgumentException} names the setting and what is wrong. */
+    /**
+     * Loads the settings from a configuration file.
+     * @throws IllegalArgumentException if the file is missing or a setting is invalid; the message names the setting
+     */
     public static NodeSettings load(Path file) {
         if (!file.toFile().isFile()) {
             throw new IllegalArgumentException(file + ": no such file");
@@ -80,11 +90,8 @@ public record NodeSettings(
     }
 
     /**
-     * The {@link #socket()} of a file's settings, whatever else is wrong in it. Defaults are read
-     * only where the file does not tell: they lie in many jars, and take longer to find than a node
-     * to answer.
-     *
-     * @throws IllegalArgumentException as {@link #load} does
+     * Returns the {@link #socket()} for a configuration file, even if other settings in the file are invalid. The defaults are only loaded if the file does not set the data directory, because finding them in the jars takes longer than a query to the node.
+     * @throws IllegalArgumentException under the same conditions as {@link #load}
      */
     public static Path socketOf(Path file) {
         String dataDir;
@@ -125,7 +132,9 @@ public record NodeSettings(
                 config);
     }
 
-    /** Where public nodes tell those behind NAT their mappings. */
+    /**
+     * Returns the port on which nodes with a public address answer STUN requests from nodes behind NAT.
+     */
     public int stunPort() {
         return port(all, "stun-port");
     }
@@ -142,7 +151,9 @@ public record NodeSettings(
         return NameSettings.of(all);
     }
 
-    /** What a node with these roles takes from its settings for its plan. */
+    /**
+     * Returns the host-specific planner inputs for a node with the given roles.
+     */
     public HostConfig defaults(Set<Role> roles) {
         return new HostConfig(
                 HostConfig.RELAY_DEVICE,
@@ -166,19 +177,26 @@ public record NodeSettings(
         }
     }
 
-    /** Where the node answers who has a shell on its machine. */
+    /**
+     * Returns the Unix domain socket on which the node answers local CLI commands.
+     */
     public Path socket() {
         return dataDir.resolve(SOCKET);
     }
 
-    /** The devices that Selvedge makes: what is on them is no underlay. */
+    /**
+     * Returns the network interfaces that Selvedge creates. Their addresses are not underlay addresses.
+     */
     public Set<String> ownDevices() {
         var devices = new HashSet<>(HostConfig.TUNNEL_DEVICES);
         devices.addAll(List.of(ownDevice, cniBridge, HostConfig.BESIDE_CALICO));
         return Set.copyOf(devices);
     }
 
-    /** A text that must not be blank; an {@link IllegalArgumentException} names the setting. */
+    /**
+     * Returns a string setting that must not be blank.
+     * @throws IllegalArgumentException if the value is blank; the message names the setting
+     */
     public static String required(Config config, String path) {
         var value = config.getString(path);
         if (value.isBlank()) {
@@ -187,7 +205,10 @@ public record NodeSettings(
         return value;
     }
 
-    /** The same, of a port. */
+    /**
+     * Returns a port setting.
+     * @throws IllegalArgumentException if the value is not from 1 to 65535; the message names the setting
+     */
     public static int port(Config config, String path) {
         int port = config.getInt(path);
         if (port < 1 || port > 65_535) {
@@ -220,7 +241,7 @@ public record NodeSettings(
     private static Duration positive(Config config, String path) {
         var duration = config.getDuration(path);
         if (!duration.isPositive()) {
-            throw new IllegalArgumentException("selvedge.node." + path + " must be above zero");
+            throw new IllegalArgumentException("selvedge.node." + path + " must be greater than zero");
         }
         return duration;
     }

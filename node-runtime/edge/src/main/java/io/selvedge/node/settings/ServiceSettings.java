@@ -9,10 +9,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node's services rest on, documented in {@code reference.conf}.
- *
- * @param runtimes the sockets at which one may listen; the same of kubelets
- * @param cniBinDir null where pods do not keep their addresses
+ * The settings for service load balancing on a node, which are documented in {@code reference.conf}.
+ * @param runtimes the socket paths on which a container runtime may listen
+ * @param kubelets the socket paths on which a kubelet may listen
+ * @param cniBinDir the CNI plugin directory in which to install the script that gives pods their previous addresses, or null to disable it
  */
 public record ServiceSettings(
         boolean enabled,

@@ -12,10 +12,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node's settings say of its ways out.
- *
- * @param named the best first; empty where the host's routes decide
- * @param nat64 null where it is to be found
+ * The settings for a node's uplinks, that is, the interfaces through which it reaches other sites.
+ * @param named the configured uplinks, lowest cost first; if empty, the host's routes decide
+ * @param nat64 the NAT64 prefix, or null to discover it automatically
  */
 public record UplinkSettings(List<Named> named, @Nullable Nat64 nat64) {
     private static final Set<String> FIELDS = Set.of("device", "cost", "budget", "renews-on");
@@ -26,9 +25,8 @@ public record UplinkSettings(List<Named> named, @Nullable Nat64 nat64) {
     }
 
     /**
-     * One of them.
-     *
-     * @param budget null for one that is not metered
+     * The settings of one uplink.
+     * @param budget the monthly data budget, or null if the uplink is not metered
      */
     public record Named(String device, int cost, @Nullable DataBudget budget) {}
 
@@ -40,7 +38,7 @@ public record UplinkSettings(List<Named> named, @Nullable Nat64 nat64) {
                         .toList();
         require(
                 named.stream().map(Named::device).distinct().count() == named.size(),
-                "names a device twice");
+                "lists the same device more than once");
         var prefix = config.getString("nat64-prefix");
         try {
             return new UplinkSettings(
@@ -58,16 +56,16 @@ public record UplinkSettings(List<Named> named, @Nullable Nat64 nat64) {
                 .forEach(field ->
                         require(
                                 FIELDS.contains(field),
-                                "knows no '%s'; each has device, cost, budget and renews-on"
+                                ("has the unknown field '%s'; the valid fields are" + " device, cost, budget and renews-on")
                                         .formatted(field)));
         var device = one.getString("device");
         require(
                 device.matches("[A-Za-z0-9_.-]{1,15}"),
-                "has '%s', which is no name of a device".formatted(device));
+                "has the invalid device name '%s'".formatted(device));
         int day = one.hasPath("renews-on") ? one.getInt("renews-on") : 1;
         require(
                 day >= 1 && day <= LAST_DAY,
-                "of %s: renews-on must be a day from 1 to %d".formatted(device, LAST_DAY));
+                "entry for %s: renews-on must be a day from 1 to %d".formatted(device, LAST_DAY));
         return new Named(
                 device,
                 one.hasPath("cost") ? one.getInt("cost") : 0,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** What a node is started with: its settings, and who it is by its enrolment. */
+/**
+ * The inputs with which a node starts: its configuration, and its identity from the enrollment directory.
+ */
 @NullMarked
 package io.selvedge.node.settings;
 

@@ -12,9 +12,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When the machine held what the authority tells this node, and when the node carried with it, for
- * the last few times that it was told something else. Times are nanoseconds of a clock that never
- * jumps. Thread-safe.
+ * Records, for the last few configuration revisions from the authority, when this node applied each revision and when it was first healthy with it. Times are monotonic nanoseconds. Thread-safe.
  */
 public final class ApplyHistory {
     static final int KEPT = 16;
@@ -23,15 +21,16 @@ public final class ApplyHistory {
     private @Nullable View seen;
 
     /**
-     * Something that the node was told.
-     *
-     * @param told as {@link GrantDigest#told} has it
-     * @param fresh whether it came while the node ran; else it may have held it long before
-     * @param carriedAt null while it was not seen to carry
+     * A configuration revision that this node has applied.
+     * @param told the digest of the node's configuration, as computed by {@link GrantDigest#told}
+     * @param fresh whether the revision arrived while the agent was running; otherwise it may have been applied long before
+     * @param carriedAt the time at which the node was first healthy with this revision, or null if it has not been yet
      */
     public record Arrival(String told, boolean fresh, long heldAt, @Nullable Long carriedAt) {}
 
-    /** The machine holds all that is believed. Costs little unless the authority said more. */
+    /**
+     * Records that the plan for a view is fully applied to the host. The call is cheap unless the authority's records have changed.
+     */
     synchronized void held(View view, Subject self, long at) {
         var before = seen;
         seen = view;
@@ -47,7 +46,7 @@ public final class ApplyHistory {
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // a shortcut
+    @SuppressWarnings("ReferenceEquality") // the identity check is only a shortcut
     private static boolean saysTheSame(View before, View now) {
         if (before == now) {
             return true;
@@ -58,12 +57,16 @@ public final class ApplyHistory {
                 && Objects.equals(before.settings(), now.settings());
     }
 
-    /** Whether the latest was not seen to carry. */
+    /**
+     * Returns whether the node has not yet been healthy with the latest revision.
+     */
     synchronized boolean isAwaited() {
         return !latest.isEmpty() && latest.getLast().carriedAt() == null;
     }
 
-    /** The node carries, with what its machine holds. */
+    /**
+     * Records that the node is healthy with the latest applied revision.
+     */
     synchronized void carried(long at) {
         if (isAwaited()) {
             var last = latest.removeLast();
@@ -71,7 +74,9 @@ public final class ApplyHistory {
         }
     }
 
-    /** The latest at the end. */
+    /**
+     * Returns the retained revisions, oldest first.
+     */
     public synchronized List<Arrival> latest() {
         return List.copyOf(latest);
     }

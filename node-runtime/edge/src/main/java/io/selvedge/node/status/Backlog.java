@@ -3,13 +3,14 @@
 package io.selvedge.node.status;
 
 /**
- * How full a queue is.
- *
- * @param length how many wait
- * @param shed how many found no room since the queue was made
+ * The length and the drop count of a queue.
+ * @param length the number of waiting items
+ * @param shed the number of items dropped since the queue was created
  */
 public record Backlog(long length, long shed) {
-    /** Whether more wait than do by chance. */
+    /**
+     * Returns whether the queue is longer than random fluctuation would explain, that is, at least 16 items long.
+     */
     public boolean isLong() {
         return length >= 16;
     }

@@ -7,11 +7,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long news take: until the machine holds the plan that they lead to, and, where the node had
- * carried before, until it does again. Of news that reach the machine together the first counts.
- * Times are nanoseconds of a clock that never jumps.
- *
- * <p>One thread tells of plans, and one of tunnels.
+ * Measures how long changes take on this node: until the resulting plan is applied to the host and, if the node was healthy before, until it is healthy again. Changes that are applied together are measured from the first of them. Times are monotonic nanoseconds.
+ * <p>One thread reports plan events, and another thread reports tunnel health.
  */
 public final class ChangeTimes {
     private static final long NONE = Long.MIN_VALUE;
@@ -24,36 +21,40 @@ public final class ChangeTimes {
     private @Nullable News underWay;
 
     /**
-     * What led to another plan.
-     *
-     * @param at when it came
-     * @param carried whether the node carried then
+     * A change that produced a new plan.
+     * @param at the time at which the change arrived
+     * @param carried whether the node was healthy at that time
      */
     private record News(long at, boolean carried) {}
 
     /**
-     * Has seen no news yet.
-     *
-     * @param carries whether the node does now
+     * Creates a tracker with empty histograms.
+     * @param carries returns whether the node is currently healthy
      */
     public ChangeTimes(BooleanSupplier carries) {
         this.carries = carries;
     }
 
-    /** News that came then have led to another plan. */
+    /**
+     * Records that a change that arrived at the given time has produced a new plan.
+     */
     public void planned(long at) {
         if (waiting == null) {
             waiting = new News(at, carries.getAsBoolean());
         }
     }
 
-    /** The machine is being brought to the latest plan. */
+    /**
+     * Records that a reconcile pass has started with the latest plan.
+     */
     public void begun() {
         underWay = waiting;
         waiting = null;
     }
 
-    /** It could not be, and will be tried again. */
+    /**
+     * Records that the reconcile pass failed and will be retried.
+     */
     public void failed() {
         if (underWay != null) {
             waiting = underWay;
@@ -61,7 +62,9 @@ public final class ChangeTimes {
         }
     }
 
-    /** The machine holds the plan that was begun with, which may have been nothing new. */
+    /**
+     * Records that the reconcile pass succeeded. Nothing is measured if the pass had no new plan.
+     */
     public void held(long at) {
         if (underWay != null) {
             toKernel.add(at - underWay.at());
@@ -72,24 +75,32 @@ public final class ChangeTimes {
         }
     }
 
-    /** Whether news that the machine holds have not been seen to carry. */
+    /**
+     * Returns whether a change has been applied but the node has not been healthy since.
+     */
     boolean isAwaited() {
         return uncarried.get() != NONE;
     }
 
-    /** The tunnels of the latest plan were looked at. */
+    /**
+     * Records that the tunnels of the latest plan were probed, and completes the measurement if the node is healthy.
+     */
     void looked(long at) {
         if (isAwaited() && carries.getAsBoolean()) {
             toCarries.add(at - uncarried.getAndSet(NONE));
         }
     }
 
-    /** From news to the machine. */
+    /**
+     * Returns the histogram of the time from a change until it is applied to the host.
+     */
     public Histogram toKernel() {
         return toKernel;
     }
 
-    /** From news to a node that carries again. */
+    /**
+     * Returns the histogram of the time from a change until the node is healthy again.
+     */
     public Histogram toCarries() {
         return toCarries;
     }

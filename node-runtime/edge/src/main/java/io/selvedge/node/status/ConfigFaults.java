@@ -11,24 +11,27 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What keeps a node from being what its records say, in words that tell what to do. */
+/**
+ * Raises and clears the faults for problems that prevent a node from applying its records: no valid plan, overlapping networks, or missing IPv6 support.
+ */
 public record ConfigFaults(Faults faults) {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigFaults.class);
 
-    /** The last plan stays, if the records lead to none. */
+    /**
+     * Raises a fault if no plan can be computed from the records, or clears the fault if the argument is null. The previous plan stays in effect meanwhile.
+     */
     public void ofPlan(@Nullable RuntimeException why) {
         if (why == null) {
             faults.clear("plan");
         } else {
-            LOG.atError().setCause(why).log("no plan for what the records say");
-            faults.say("plan", "the records lead to no plan, so the last one stays: " + why);
+            LOG.atError().setCause(why).log("failed to compute a plan from the current records");
+            faults.say("plan", "cannot compute a plan from the current records, so the previous plan" + " stays in effect: " + why);
         }
     }
 
     /**
-     * The host's own network may lie in the fabric's.
-     *
-     * @param prefixes of the host, each with the one of the fabric that it shares addresses with
+     * Raises a fault if the host's own networks overlap the fabric's address ranges, and clears the fault otherwise.
+     * @param prefixes maps each overlapping host prefix to the fabric prefix that it overlaps
      */
     public void ofUnderlay(SortedMap<Cidr, Cidr> prefixes) {
         if (prefixes.isEmpty()) {
@@ -37,17 +40,16 @@ public record ConfigFaults(Faults faults) {
         }
         var overlaps =
                 prefixes.entrySet().stream()
-                        .map(each -> each.getKey() + " in " + each.getValue())
+                        .map(each -> each.getKey() + " overlaps " + each.getValue())
                         .collect(Collectors.joining(", "));
         faults.say(
                 "underlay",
-                "this host's own network lies in the fabric's (%s), where no node of the"
-                                .formatted(overlaps)
-                        + " fabric can be reached from here: renumber one of the two, or"
-                        + " set fabricCIDR before a fabric begins");
+                ("this host's network overlaps the fabric's address range (%s), so" + " fabric nodes in that range are unreachable from here: renumber" + " one of the networks, or choose a different fabricCIDR when you" + " create the fabric").formatted(overlaps));
     }
 
-    /** The kernel may have no IPv6, and the node be granted an address of it. */
+    /**
+     * Raises a fault if the node was granted an IPv6 fabric address but the kernel has no IPv6 support, and clears the fault otherwise.
+     */
     public void ofAddress(View view, Plan plan) {
         var own = view.grant(plan.self());
         if (own != null
@@ -56,9 +58,7 @@ public record ConfigFaults(Faults faults) {
                 && plan.ownAddress() == null) {
             faults.say(
                     "address",
-                    "this machine has no IPv6, and the fabric's nodes have addresses of it"
-                            + " (fabricCIDR): switch it on, with 'sysctl -w"
-                            + " net.ipv6.conf.all.disable_ipv6=0', and restart the node");
+                    "IPv6 is disabled on this host, but the fabric uses IPv6 node" + " addresses (fabricCIDR): enable it with 'sysctl -w" + " net.ipv6.conf.all.disable_ipv6=0' and restart the node");
         } else {
             faults.clear("address");
         }

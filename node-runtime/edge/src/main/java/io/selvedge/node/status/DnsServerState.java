@@ -5,14 +5,23 @@ package io.selvedge.node.status;
 import io.selvedge.dns.message.DomainName;
 import io.selvedge.dns.server.DnsServer;
 
-/** How far a node's name server is. */
+/**
+ * The lifecycle state of a node's DNS server.
+ */
 public sealed interface DnsServerState {
-    /** It is switched off, or has nowhere to listen. */
+    /**
+     * The DNS server is disabled or has no address to listen on.
+     */
     record Off() implements DnsServerState {}
 
+/**
+     * The DNS server is enabled but has not started yet.
+     */
     record Starting() implements DnsServerState {}
 
-    /** It runs, for a cluster of this domain. */
+    /**
+     * The DNS server is running and serves the given cluster domain.
+     */
     record Served(DnsServer server, DomainName domain, DnsServer.Condition condition)
             implements DnsServerState {}
 }

@@ -11,8 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is wrong on a node now, by the part that says it, in words that tell a person what to do.
- * Each part keeps trying meanwhile, and takes back what it said. Thread-safe.
+ * The active faults of a node, with at most one message per component. The messages describe what a user can do. A component keeps retrying while it has a fault, and clears the fault when it recovers. Thread-safe.
  */
 public final class Faults {
     private static final Logger LOG = LoggerFactory.getLogger(Faults.class);
@@ -20,36 +19,46 @@ public final class Faults {
     private final ConcurrentSkipListMap<String, String> standing = new ConcurrentSkipListMap<>();
     private volatile Listener listener = (_, _, _) -> {};
 
-    /** Told when a fault is another one, or gone; must not block. */
+    /**
+     * A listener that is called when a fault is raised, changed or cleared. Must not block.
+     */
     @FunctionalInterface
     public interface Listener {
         void changed(String part, String words, boolean mended);
     }
 
-    /** Has one listener told from now on. */
+    /**
+     * Sets the listener, replacing any previous listener.
+     */
     public void tell(Listener told) {
         listener = told;
     }
 
-    /** Says what is wrong with a part; the log tells it once. */
+    /**
+     * Raises or updates the fault of a component. A repeated identical message is not logged again.
+     */
     public void say(String part, @Nullable String what) {
-        var words = what == null ? "failed without a word" : what;
+        var words = what == null ? "failed without an error message" : what;
         if (!words.equals(standing.put(part, words))) {
             LOG.atWarn().addKeyValue("part", part).log("{}", words);
             listener.changed(part, words, false);
         }
     }
 
-    /** Says that a part is well. */
+    /**
+     * Clears the fault of a component, if it has one.
+     */
     public void clear(String part) {
         var words = standing.remove(part);
         if (words != null) {
             listener.changed(part, words, true);
-            LOG.atInfo().addKeyValue("part", part).log("well again");
+            LOG.atInfo().addKeyValue("part", part).log("fault cleared");
         }
     }
 
-    /** All that is wrong now. */
+    /**
+     * Returns a snapshot of the active faults, by component.
+     */
     public SortedMap<String, String> standing() {
         return Collections.unmodifiableSortedMap(new TreeMap<>(standing));
     }

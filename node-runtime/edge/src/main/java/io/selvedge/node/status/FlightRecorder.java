@@ -22,13 +22,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last minutes of each tunnel at this end (R7): what was done to it, what became of it, and how
- * many packets passed. Takes a few kilobytes for each peer, however much happens. Thread-safe.
+ * Records the last few minutes of each tunnel on this node: the actions taken, the state changes and the packet counters. Memory use is bounded to a few kilobytes per peer. Thread-safe.
  */
 public final class FlightRecorder {
     static final int NOTES = 40;
 
-    /** Five minutes of counters. */
+    /**
+     * The number of packet counter samples per peer, which covers five minutes.
+     */
     static final int SAMPLES = 30;
 
     static final long SAMPLE_MILLIS = 10_000;
@@ -37,7 +38,9 @@ public final class FlightRecorder {
     private final Map<String, Tape> tapes = new HashMap<>();
     private volatile Consumer<String> listener = _ -> {};
 
-    /** Something that happened, so many milliseconds ago. */
+    /**
+     * A recorded event, with its age in milliseconds.
+     */
     public record Note(long age, String says) {}
 
     private record Line(long at, String says) {}
@@ -48,7 +51,9 @@ public final class FlightRecorder {
         private final ArrayDeque<Line> lines = new ArrayDeque<>(4);
         private final ArrayDeque<Sample> samples = new ArrayDeque<>(4);
 
-        /** What led to the last failure; a long outage would push it out. */
+        /**
+         * A copy of the events that led to the last failure, which a long outage would otherwise evict.
+         */
         private List<Line> beforeFailure = List.of();
 
         private @Nullable PeerPath path;
@@ -75,22 +80,30 @@ public final class FlightRecorder {
         }
     }
 
-    /** With a clock that never jumps. */
+    /**
+     * Creates a recorder that uses the given monotonic clock, in milliseconds.
+     */
     public FlightRecorder(LongSupplier millis) {
         this.millis = millis;
     }
 
-    /** Has one listener told the name of each peer whose tunnel fails; it must not block. */
+    /**
+     * Sets the listener that receives the name of each peer whose tunnel fails. The listener must not block.
+     */
     public void onFailure(Consumer<String> told) {
         listener = told;
     }
 
-    /** Notes what is done to the tunnel with a peer. */
+    /**
+     * Records an action on the tunnel to a peer.
+     */
     public synchronized void note(String peer, String says) {
         tape(peer).add(millis.getAsLong(), says);
     }
 
-    /** Notes what a look at the paths has shown, and forgets who is planned no more. */
+    /**
+     * Records the observed paths and packet counters, and discards the history of peers that are no longer in the plan.
+     */
     public synchronized void see(Plan plan, ObservedPaths observed, Map<String, PeerPath> paths) {
         long now = millis.getAsLong();
         tapes.keySet().retainAll(paths.keySet());
@@ -112,7 +125,9 @@ public final class FlightRecorder {
         }
     }
 
-    /** Notes what probes say. */
+    /**
+     * Records a health probe result if it differs from the previous result.
+     */
     public synchronized void see(PeerHealth health) {
         var tape = tape(health.peer());
         var before = tape.health;
@@ -135,7 +150,9 @@ public final class FlightRecorder {
         }
     }
 
-    /** All that is kept of a peer, the oldest first. */
+    /**
+     * Returns all recorded events for a peer, oldest first.
+     */
     public synchronized List<Note> of(String peer) {
         var tape = tapes.get(peer);
         long now = millis.getAsLong();
@@ -148,7 +165,9 @@ public final class FlightRecorder {
                         .toList();
     }
 
-    /** Whether a failure is kept of a peer: none of one who is planned no more. */
+    /**
+     * Returns whether a tunnel failure is recorded for a peer. Returns false for a peer that is no longer in the plan.
+     */
     public synchronized boolean hasFailed(String peer) {
         var tape = tapes.get(peer);
         return tape != null && !tape.beforeFailure.isEmpty();
@@ -188,13 +207,13 @@ public final class FlightRecorder {
     private static String words(PeerPath path, List<IkeSa> associations) {
         var words = new StringBuilder("path: ").append(lower(path.way()));
         if (path.course().relay() != null) {
-            words.append(" by ").append(path.course().relay());
+            words.append(" via ").append(path.course().relay());
         }
         if (path.course().standby()) {
             words.append(", standby");
         }
         for (var each : associations) {
-            words.append("; association ")
+            words.append("; IKE SA ")
                     .append(each.id())
                     .append(' ')
                     .append(lower(each.state()))

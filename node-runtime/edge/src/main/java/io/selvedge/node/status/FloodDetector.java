@@ -16,8 +16,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds who sends a hub more datagrams, for some seconds or in the long run, than an honest node of
- * its tier. Thread-safe.
+ * Detects nodes that send more datagrams to a connector or cloud node than a well-behaved node of their {@link RateClass} would, either in a burst or over a long period. Thread-safe.
  */
 public final class FloodDetector {
     private static final Duration UNHEARD = Duration.ofSeconds(1);
@@ -44,18 +43,23 @@ public final class FloodDetector {
     }
 
     /**
-     * @param tiers null for a stranger, and for all while this node is no hub
+     * Creates a detector that classifies senders with the given function.
+     * @param tiers returns a sender's rate class; returns null for unknown senders, and for all senders if this node is not a connector and does not run the authority
      */
     FloodDetector(Function<IpAddress, @Nullable RateClass> tiers) {
         this.tiers = tiers;
     }
 
-    /** Whether it is worth reading: nothing is, until its sender has kept its pace for a second. */
+    /**
+     * Counts a gossip datagram and returns whether it should be processed. After a sender exceeds the peak rate, its datagrams are rejected until it has stayed within that rate for one second.
+     */
     public boolean gossiped(IpAddress from, Instant now) {
         return count(gossip, from, now);
     }
 
-    /** As {@link #gossiped}, and counted apart. */
+    /**
+     * Counts a report datagram and returns whether it should be processed. Works like {@link #gossiped}, with separate counters.
+     */
     public boolean reported(IpAddress from, Instant now) {
         return count(reports, from, now);
     }
@@ -80,7 +84,9 @@ public final class FloodDetector {
         return until == null || now.isAfter(until);
     }
 
-    /** Those whose tunnels are to be slowed, for what they sent since the last call. */
+    /**
+     * Returns the senders that have exceeded their limit since the last call, whose tunnels should be throttled.
+     */
     public synchronized Set<IpAddress> take() {
         var taken = Set.copyOf(beyond);
         beyond.clear();

@@ -9,32 +9,44 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
-/** When each part of a node last showed that its thread runs. Thread-safe. */
+/**
+ * Tracks the time of the last heartbeat of each component of the node agent, to detect hung threads. Thread-safe.
+ */
 public final class Heartbeats {
     private final LongSupplier nanos;
     private final Map<String, Long> last = new ConcurrentHashMap<>();
 
-    /** With a clock that never jumps. */
+    /**
+     * Creates a tracker that uses the given monotonic clock, in nanoseconds.
+     */
     public Heartbeats(LongSupplier nanos) {
         this.nanos = nanos;
     }
 
-    /** Says that a part runs; it is expected to say so every second or two from now on. */
+    /**
+     * Records a heartbeat. From now on, the component is expected to send a heartbeat every second or two.
+     */
     public void beat(String part) {
         last.put(part, nanos.getAsLong());
     }
 
-    /** Says that a part is beyond help: it counts as silent for a day. */
+    /**
+     * Marks a component as unrecoverable, by treating its last heartbeat as one day old.
+     */
     public void giveUp(String part) {
         last.put(part, nanos.getAsLong() - Duration.ofDays(1).toNanos());
     }
 
-    /** Says that a part waits for work, for however long. */
+    /**
+     * Marks a component as idle, so that no heartbeats are expected until its next {@link #beat}.
+     */
     public void rest(String part) {
         last.remove(part);
     }
 
-    /** The parts that have been silent for longer, and for how long. */
+    /**
+     * Returns the components whose last heartbeat is older than the timeout, each with the age of that heartbeat.
+     */
     public SortedMap<String, Duration> silentFor(Duration patience) {
         long now = nanos.getAsLong();
         var silent = new TreeMap<String, Duration>();

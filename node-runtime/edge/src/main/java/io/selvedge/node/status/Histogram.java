@@ -6,9 +6,13 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** How often something took how long, by fixed bounds. Thread-safe; nobody waits for another. */
+/**
+ * A histogram of durations with fixed buckets. Thread-safe and lock-free.
+ */
 public final class Histogram {
-    /** In seconds: from what nobody notices to what somebody is called for. */
+    /**
+     * The upper bounds of the buckets in seconds, from an imperceptible delay to an outage.
+     */
     public static final List<Double> BOUNDS =
             List.of(0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0, 60.0, 300.0);
 
@@ -17,7 +21,9 @@ public final class Histogram {
     private final AtomicLongArray counts = new AtomicLongArray(BOUNDS.size() + 1);
     private final AtomicLong nanos = new AtomicLong();
 
-    /** Takes note that it took so long once more. */
+    /**
+     * Records one duration, in nanoseconds.
+     */
     public void add(long took) {
         int bucket = 0;
         while (bucket < BOUNDS.size() && took > BOUNDS.get(bucket) * SECOND) {
@@ -27,7 +33,9 @@ public final class Histogram {
         nanos.addAndGet(took);
     }
 
-    /** How often it took at most as long as each bound, and last, how often it was at all. */
+    /**
+     * Returns the cumulative count for each bucket bound, followed by the total count.
+     */
     public long[] upTo() {
         var upTo = new long[counts.length()];
         long all = 0;
@@ -38,7 +46,9 @@ public final class Histogram {
         return upTo;
     }
 
-    /** All of it together. */
+    /**
+     * Returns the sum of all recorded durations, in seconds.
+     */
     public double seconds() {
         return nanos.get() / SECOND;
     }

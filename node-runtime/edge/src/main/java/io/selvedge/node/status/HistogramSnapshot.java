@@ -8,9 +8,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How often something took how long, on one node or on many, whose counts add up.
- *
- * @param counts how often, by seconds that it took at most; infinity for what no bound was for
+ * An immutable histogram of durations. Snapshots from several nodes can be merged.
+ * @param counts the number of samples per bucket, keyed by the bucket's upper bound in seconds; infinity is the overflow bucket
  */
 public record HistogramSnapshot(SortedMap<Double, Long> counts) {
     public static final HistogramSnapshot NOTHING = new HistogramSnapshot(new TreeMap<>());
@@ -19,7 +18,9 @@ public record HistogramSnapshot(SortedMap<Double, Long> counts) {
         counts = Collections.unmodifiableSortedMap(new TreeMap<>(counts));
     }
 
-    /** What a histogram has counted so far: each time as long as its bucket's upper bound. */
+    /**
+     * Takes a snapshot of a histogram. Each sample is represented by the upper bound of its bucket.
+     */
     public static HistogramSnapshot of(Histogram histogram) {
         var counts = new TreeMap<Double, Long>();
         var upTo = histogram.upTo();
@@ -33,12 +34,16 @@ public record HistogramSnapshot(SortedMap<Double, Long> counts) {
         return new HistogramSnapshot(counts);
     }
 
-    /** Once more, so many seconds. */
+    /**
+     * Returns a copy with one more sample of the given number of seconds.
+     */
     public HistogramSnapshot with(double seconds) {
         return with(new HistogramSnapshot(new TreeMap<>(Collections.singletonMap(seconds, 1L))));
     }
 
-    /** Both together, whatever bounds each counted by. */
+    /**
+     * Returns the sum of both snapshots, which may have different bucket bounds.
+     */
     public HistogramSnapshot with(HistogramSnapshot other) {
         var sum = new TreeMap<>(counts);
         other.counts.forEach((seconds, count) -> sum.merge(seconds, count, Long::sum));
@@ -50,8 +55,7 @@ public record HistogramSnapshot(SortedMap<Double, Long> counts) {
     }
 
     /**
-     * The least time within which so many of a hundred were done; null when nothing was counted, or
-     * when that is beyond all bounds.
+     * Returns the given percentile (1 to 100) in seconds. Returns null if there are no samples or if the percentile is in the overflow bucket.
      */
     public @Nullable Double percentile(int percent) {
         long rank = Math.ceilDiv(count() * percent, 100);

@@ -8,18 +8,26 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the operations that this process has given to the machine, by driver. Thread-safe. */
+/**
+ * Counts the operations that this process has applied to the host, by driver. Thread-safe.
+ */
 public final class OperationLedger {
-    /** What a cause begins with when somebody else had changed the machine. */
+    /**
+     * The prefix of the cause of an operation that reverts a change made by another program.
+     */
     public static final String DRIFT = "drift: ";
 
     private final Consumer<Operation> listener;
     private final SortedMap<String, Entry> entries = new TreeMap<>();
 
-    /** How many, and why and when the last one. */
+    /**
+     * The operation count of one driver, with the cause and the time of the last operation.
+     */
     public record Entry(long count, @Nullable String lastCause, @Nullable Instant lastAt) {}
 
-    /** What a driver was given to do. */
+    /**
+     * A batch of operations that a driver was given to apply, with its cause.
+     */
     public record Operation(String driver, int count, String cause) {
         public boolean isDrift() {
             return cause.startsWith(DRIFT);
@@ -31,13 +39,16 @@ public final class OperationLedger {
     }
 
     /**
-     * @param listener told of each operation, on the thread that notes it; must not block
+     * Creates a ledger with a listener.
+     * @param listener called for each batch of operations, on the thread that records it; must not block
      */
     public OperationLedger(Consumer<Operation> listener) {
         this.listener = listener;
     }
 
-    /** A driver shows in the ledger from the start, with nothing done. */
+    /**
+     * Registers a driver, so that it is listed with a count of zero before its first operation.
+     */
     public synchronized void open(String driver) {
         entries.putIfAbsent(driver, new Entry(0, null, null));
     }

@@ -29,12 +29,13 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The latest snapshot that each actor has left. Readers never wait for an actor. */
+/**
+ * Stores the latest status snapshot that each of the node agent's actors has published. Readers never wait for an actor.
+ */
 public final class StatusRegistry {
     /**
-     * What the fabric actor holds, and whether a cloud node was heard of lately.
-     *
-     * @param refusals how much of what arrived was not taken in since the actor started, by cause
+     * The status of record replication: the node's grant, the digests of its records, and whether a cloud node was recently reachable.
+     * @param refusals the number of rejected messages since the replication actor started, by cause
      */
     public record Fabric(
             @Nullable NodeGrant grant,
@@ -44,7 +45,9 @@ public final class StatusRegistry {
             SortedMap<Refusal, Long> refusals,
             Gossiped gossiped) {}
 
-    /** The records that are held, and the datagrams that went since the fabric actor started. */
+    /**
+     * The number and size of the stored records, and the gossip traffic since the replication actor started.
+     */
     public record Gossiped(
             long records,
             long recordBytes,
@@ -56,26 +59,27 @@ public final class StatusRegistry {
     }
 
     /**
-     * What the machine was last brought to, and whether it holds all of it; {@link Faults} say what
-     * it failed at.
-     *
-     * @param plan null before the first
+     * The plan of the last reconcile pass, and whether it was applied completely. {@link Faults} describe the stages that failed.
+     * @param plan the plan, or null before the first pass
      */
     public record Machine(@Nullable Plan plan, boolean clean) {}
 
-    /** How peers are reached; {@code complete} when every planned peer is. */
+    /**
+     * The current path to each peer, by peer name. {@code complete} is true if every peer in the plan is reachable.
+     */
     public record Paths(SortedMap<String, PeerPath> peers, boolean complete) {}
 
-    /** Whether packets of pods pass, by the peer's name. */
+    /**
+     * The health of pod traffic through each tunnel, by peer name.
+     */
     public record Tunnels(SortedMap<String, PeerHealth> health) {
         public Tunnels {
             health = Collections.unmodifiableSortedMap(new TreeMap<>(health));
         }
 
         /**
-         * When packets last came back, by the peer's name; those that never did are left out.
-         *
-         * @param millis now, by the clock that never jumps
+         * Returns the time of the last successful probe, by peer name. Peers that have never responded are omitted.
+         * @param millis the current time of the monotonic clock, in milliseconds
          */
         public SortedMap<String, Instant> provenAt(Instant now, long millis) {
             var proven = new TreeMap<String, Instant>();
@@ -88,15 +92,23 @@ public final class StatusRegistry {
         }
     }
 
-    /** The fabric addresses of peers that flood, and whose tunnels are slowed for it. */
+    /**
+     * The fabric addresses of the peers whose tunnels are throttled because they flood this node.
+     */
     public record Slowed(Set<IpAddress> peers) {}
 
-    /** What waits to be acknowledged; {@code failure} says why the disk does not take it. */
+    /**
+     * The status of the report outbox. {@code failure} is the error message if the outbox cannot be written to disk.
+     */
     public record Reports(Outbox.@Nullable Status outbox, @Nullable String failure) {}
 
-    /** What is believed, and what it leads to. */
+    /**
+     * The node's current view and the plan that was computed from it.
+     */
     public record Decided(View view, Plan plan) {
-        /** The one node that is known to have pods in a prefix, by its name; else the prefix. */
+        /**
+         * Returns the name of the only node that is known to have pods in a prefix, or else the prefix as text.
+         */
         public String owner(Cidr prefix) {
             var node = view.podsIn(prefix);
             var grant = node == null ? null : view.grant(node);
@@ -105,14 +117,15 @@ public final class StatusRegistry {
     }
 
     /**
-     * What the service rules were last made of.
-     *
-     * @param around null where the node has none
-     * @param podSource who tells which pods run; empty for nobody
+     * The inputs from which the service rules were last computed.
+     * @param around the node's locality data for selecting endpoints, or null if there are no service rules
+     * @param podSource the name of the source of the running pods, or empty if there is none
      */
     public record Serving(Services services, @Nullable EndpointLocality around, String podSource) {}
 
-    /** The part of {@link #faults()} that says that this machine is no node any more. */
+    /**
+     * The key in {@link #faults()} for the fault that this host no longer has a grant.
+     */
     public static final String GRANT = "grant";
 
     private static final Fabric NOTHING =
@@ -144,12 +157,16 @@ public final class StatusRegistry {
         return flights;
     }
 
-    /** What is wrong now; anybody may say. */
+    /**
+     * Returns the node's active faults, which any component may raise or clear.
+     */
     public Faults faults() {
         return faults;
     }
 
-    /** What people should know, though all carries. */
+    /**
+     * Returns the node's warnings, which users should see but which do not affect the node's health.
+     */
     public Faults notes() {
         return notes;
     }
@@ -162,7 +179,9 @@ public final class StatusRegistry {
         serving = snapshot;
     }
 
-    /** The best first. */
+    /**
+     * Returns the state of the configured uplinks, in order of preference.
+     */
     public List<UplinkState> uplinks() {
         return uplinks;
     }
@@ -204,29 +223,37 @@ public final class StatusRegistry {
         naming = snapshot;
     }
 
-    /** Whose thread runs. */
+    /**
+     * Returns the heartbeats of the node agent's components.
+     */
     public Heartbeats heartbeats() {
         return heartbeats;
     }
 
-    /** How long news take to have their effect. */
+    /**
+     * Returns the tracker for the time that changes take to be applied.
+     */
     public ChangeTimes changes() {
         return changes;
     }
 
-    /** When what the authority says had its effect. */
+    /**
+     * Returns the history of applied configuration revisions.
+     */
     public ApplyHistory arrivals() {
         return arrivals;
     }
 
     /**
-     * Has a queue asked how full it is whenever somebody wants to know; another takes its place.
+     * Registers a queue whose backlog is read on demand. Replaces an earlier registration with the same name.
      */
     public void watch(String queue, Supplier<Backlog> backlog) {
         queues.put(queue, backlog);
     }
 
-    /** Names who counts the packets that the filter has dropped. */
+    /**
+     * Sets the source of the number of packets that the firewall has dropped.
+     */
     public void watchDrops(Supplier<@Nullable Long> packets) {
         dropped = packets;
     }
@@ -235,7 +262,9 @@ public final class StatusRegistry {
         return dropped.get();
     }
 
-    /** How full each queue is. */
+    /**
+     * Returns the current backlog of each registered queue, by name.
+     */
     public SortedMap<String, Backlog> backlogs() {
         var backlogs = new TreeMap<String, Backlog>();
         queues.forEach((queue, backlog) -> backlogs.put(queue, backlog.get()));
@@ -250,7 +279,9 @@ public final class StatusRegistry {
         fabric = snapshot;
     }
 
-    /** Null before the fabric's settings are known. */
+    /**
+     * Returns the current view and plan, or null before the fabric's settings are known.
+     */
     public @Nullable Decided decided() {
         return decided;
     }
@@ -260,14 +291,15 @@ public final class StatusRegistry {
         if (snapshot.plan().ownAddress() == null) {
             faults.say(
                     GRANT,
-                    "no authority grants this machine anything any more: its keys were revoked, or its Node was taken out of the manifests; new keys and a new invitation let it join again");
+                    "this host no longer has a grant: its keys were revoked, or its" + " Node was removed from the manifests; to join again, use new" + " keys and a new invitation");
         } else {
             faults.clear(GRANT);
         }
         arrive();
     }
 
-    @SuppressWarnings("ReferenceEquality") // the core keeps its plan until another one differs
+    @SuppressWarnings("ReferenceEquality") // the core returns the same plan instance until the plan
+                                           // changes
     private void arrive() {
         var latest = decided;
         var there = machine;
@@ -286,7 +318,9 @@ public final class StatusRegistry {
         begun.complete(null);
     }
 
-    /** Ends with the first pass over the machine, whatever came of it. */
+    /**
+     * Returns a stage that completes after the first reconcile pass, whether or not the pass succeeded.
+     */
     public CompletionStage<Void> begun() {
         return begun;
     }
@@ -331,8 +365,7 @@ public final class StatusRegistry {
     }
 
     /**
-     * Whether this node's pods reach all that they may: dead when they reach nobody, degraded when
-     * anything at all is wrong.
+     * Returns the overall health of the node. The node is down if its pods can reach no peer, and degraded if any tunnel is unhealthy, a fault is active, or the plan is only partly applied.
      */
     public Health health() {
         var ways = tunnels.health().values().stream().map(PeerHealth::health).toList();

@@ -6,8 +6,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * A clock that never jumps, whoever sets the machine's: for how long ago something was, within one
- * process. It knows no dates.
+ * A monotonic clock that is not affected by changes to the host's clock. Its instants are only meaningful for measuring elapsed time within one process, and are not dates.
  */
 public enum SteadyClock implements InstantSource {
     CLOCK;

@@ -7,11 +7,10 @@ import io.selvedge.paths.DataBudget;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a device stands that a node's settings name as an uplink.
- *
- * @param address null while it has none, or no default route
- * @param budget null unless it is metered
- * @param usage likewise, and before it was ever there
+ * The current state of a network interface that is configured as an uplink.
+ * @param address the uplink's address, or null while it has no address or no default route
+ * @param budget the monthly data budget, or null if the uplink is not metered
+ * @param usage the data used in the current period, or null if the uplink is not metered or has never been present
  */
 public record UplinkState(
         String device,
@@ -19,14 +18,20 @@ public record UplinkState(
         @Nullable IpAddress address,
         @Nullable DataBudget budget,
         DataBudget.@Nullable Usage usage) {
-    /** What it is good for now. */
+    /**
+     * The current role or availability of an uplink.
+     */
     public enum Use {
         CARRIES,
         STANDBY,
-        /** It would be taken, if it lost no packets. */
+        /**
+         * The uplink would be selected, but it is losing packets.
+         */
         FAILING,
         SPENT,
-        /** It has no carrier, address or default route. */
+        /**
+         * The uplink has no carrier, no address or no default route.
+         */
         DOWN
     }
 }

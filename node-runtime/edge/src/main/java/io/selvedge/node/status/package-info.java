@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What a node tells of itself: operations counted with their causes, snapshots that actors leave,
- * and the Unix socket that answers with them as JSON.
+ * The status data of a node: faults, heartbeats, latency histograms, counts of operations with their causes, and the snapshots that the actors publish. The node's status socket and metrics are built from this data.
  */
 @NullMarked
 package io.selvedge.node.status;

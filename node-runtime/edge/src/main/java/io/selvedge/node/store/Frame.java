@@ -8,20 +8,24 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store's file is a row of: the length of the body and the kind, big-endian, the body, and a
- * seal over all that and the place, so that nothing can be altered, moved, or come from an older
- * file.
+ * One entry in a record store file. A frame consists of the body's length (big-endian), the kind, the body, and an HMAC over these and the frame's location. The HMAC detects frames that were altered, moved, or left over from an older file.
  */
 record Frame(Kind kind, Bytes body) {
     private static final int HEAD = 5;
     private static final int OVERHEAD = HEAD + StoreKey.SEAL_SIZE;
 
     enum Kind {
-        /** A signed record. */
+        /**
+         * The body is a signed record.
+         */
         RECORD(1),
-        /** The hash of a record that is to be forgotten. */
+        /**
+         * The body is the hash of a record to delete.
+         */
         DROP(2),
-        /** The number of records in a snapshot, behind the last. */
+        /**
+         * The last frame of a snapshot. The body is the number of records in the snapshot.
+         */
         END(3);
 
         private final int number;
@@ -49,7 +53,9 @@ record Frame(Kind kind, Bytes body) {
         return OVERHEAD + body.size();
     }
 
-    /** What is written at a place. */
+    /**
+     * Encodes the frame, including its HMAC, for the given location.
+     */
     byte[] sealed(StoreKey key, FramePlace place) {
         byte[] bytes =
                 ByteBuffer.allocate(size())
@@ -62,7 +68,9 @@ record Frame(Kind kind, Bytes body) {
         return bytes;
     }
 
-    /** What may be a frame, by its head; null when nothing of that shape begins there. */
+    /**
+     * Parses the frame at an offset without verifying its HMAC. Returns null if the header at that offset is not plausible.
+     */
     static @Nullable Frame at(byte[] file, int at) {
         if (file.length - at < OVERHEAD) {
             return null;

@@ -2,5 +2,7 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.store;
 
-/** Where a frame lies; its size is that of the whole frame. */
+/**
+ * The location of a frame in a record store file: the file, the byte offset and the size of the whole frame.
+ */
 record FramePlace(StoreFile file, long at, int size) {}

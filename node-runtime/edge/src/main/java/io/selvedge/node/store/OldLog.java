@@ -13,8 +13,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log that nodes kept before they sealed what they store: before each record its length and its
- * CRC-32C (RFC 3720), both big-endian.
+ * Reads the legacy record log that nodes wrote before stored records had an HMAC. Each record is preceded by its length and its CRC-32C (RFC 3720), both big-endian.
  */
 final class OldLog {
     static final String NAME = "records.log";
@@ -23,7 +22,9 @@ final class OldLog {
 
     private OldLog() {}
 
-    /** The records of an old log as far as it is whole; proven by nothing but a checksum. */
+    /**
+     * Returns the records of a legacy log up to the first damaged entry. Only the checksums are verified, not the signatures.
+     */
     static List<SignedRecord> records(byte[] content) {
         var log = ByteBuffer.wrap(content);
         var records = new ArrayList<SignedRecord>();

@@ -15,21 +15,26 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * A file of signed records, among them the key of LANs: each as its length in four bytes,
- * big-endian, and its bytes. For its owner alone.
+ * Reads and writes a file of signed records, each stored as a four-byte big-endian length followed by the record's bytes. Only the owner can read the file, because the records include the LAN key.
  */
 public final class RecordBundleFile {
-    /** More than all records have that a node is enrolled with. */
+    /**
+     * The maximum file size in bytes, which exceeds the size of the records of any enrollment.
+     */
     private static final int LENGTH_MAX = 64 << 20;
 
     private RecordBundleFile() {}
 
-    /** Replaces the file in one step. */
+    /**
+     * Replaces the file atomically with the given records.
+     */
     public static void write(Path file, Collection<SignedRecord> records) throws IOException {
         AtomicFile.writeSecret(file, content(records).toArray());
     }
 
-    /** What such a file holds. */
+    /**
+     * Encodes records in the bundle format.
+     */
     public static Bytes content(Collection<SignedRecord> records) {
         int size = records.stream().mapToInt(record -> 4 + record.bytes().size()).sum();
         var content = ByteBuffer.allocate(size);
@@ -39,16 +44,17 @@ public final class RecordBundleFile {
         return Bytes.of(content.array());
     }
 
-    /** Reads what {@link #write} wrote; verifies no signature. */
+    /**
+     * Reads a file that {@link #write} wrote. Signatures are not verified.
+     */
     public static List<SignedRecord> read(Path file) throws IOException {
         return records(
                 file.toString(), Bytes.of(SecretFile.read(SecretFile.reclaim(file), LENGTH_MAX)));
     }
 
     /**
-     * Reads {@link #content}; verifies no signature.
-     *
-     * @param source how an error names it
+     * Decodes the format of {@link #content}. Signatures are not verified.
+     * @param source the name of the input, for error messages
      */
     public static List<SignedRecord> records(String source, Bytes content) throws IOException {
         var bytes = ByteBuffer.wrap(content.toArray());
@@ -56,7 +62,7 @@ public final class RecordBundleFile {
         while (bytes.hasRemaining()) {
             int length = bytes.remaining() < 4 ? -1 : bytes.getInt();
             if (length < 0 || length > bytes.remaining()) {
-                throw new IOException(source + " ends within a record; enrol the node again");
+                throw new IOException(source + " is truncated in the middle of a record; enroll the node again");
             }
             byte[] record = new byte[length];
             bytes.get(record);
@@ -64,7 +70,7 @@ public final class RecordBundleFile {
                 records.add(SignedRecord.parse(Bytes.of(record)));
             } catch (MalformedRecord malformed) {
                 throw new IOException(
-                        "%s: %s; enrol the node again".formatted(source, malformed.getMessage()),
+                        "%s: %s; enroll the node again".formatted(source, malformed.getMessage()),
                         malformed);
             }
         }

@@ -24,17 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The records of a node, on disk: a snapshot, and a log that is made part of the next snapshot when
- * most of both is outdated. Each record is sealed with a key of this node, so whoever starts from
- * here verifies no signatures. The heap holds where the records lie, not the records.
- *
- * <p>What was appended survives any crash. What a crash tore is cut off when the file is opened;
- * what rotted is left out, and for gossip to fetch again. After an {@link IOException} nothing of
- * that call counts, and the file can be used on. Owned by one thread, whose calls block on the
- * disk; another process that opens the same folder is refused.
+ * The on-disk store for a node's records. It consists of a snapshot and an append-only log, which are compacted into a new snapshot when most of their content is obsolete. Each record has an HMAC with a node-local key, so signatures need not be verified again at startup. Only the locations of the records are in memory.
+ * <p>Appended records survive any crash. A torn write is truncated when the store is opened. Corrupt records are skipped, and gossip fetches them again. A call that throws an {@link IOException} has no effect, and the store remains usable.
+ * <p>Calls block on the disk. Not thread-safe. The directory is locked against other processes.
  */
 public final class RecordFile implements RecordBodies, AutoCloseable {
-    /** Below this size, in bytes, nothing is written anew. */
+    /**
+     * The total file size in bytes below which the store is never compacted.
+     */
     private static final long FLOOR = 256 * 1024;
 
     private static final int PEEKS_MAX = 5;
@@ -48,16 +45,17 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
     private final long floor;
     private long rewriteAbove;
 
-    /** What was read to open it, until that is loaded or outdated. */
+    /**
+     * The records that were read when the store was opened, or null once they have been loaded or are out of date.
+     */
     private @Nullable List<SignedRecord> opened;
 
     /**
-     * What became of the files when they were opened.
-     *
-     * @param tornBytes what a crash tore, cut off behind the last good record
-     * @param damaged whether more than that was broken: records may be missing
-     * @param unproven whether all signatures were verified, since the key of the seals was lost
-     * @param keptAside the names of copies of the broken files as they were found
+     * The damage that was found when the store was opened.
+     * @param tornBytes the number of bytes of a torn write that were truncated after the last valid record
+     * @param damaged whether there was other corruption, so that records may be missing
+     * @param unproven whether all signatures had to be verified because the HMAC key was lost
+     * @param keptAside the names of the backup copies of the corrupt files
      */
     public record Found(
             long tornBytes, boolean damaged, boolean unproven, SortedSet<String> keptAside) {
@@ -66,7 +64,9 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         }
     }
 
-    /** The records of a file, and what became of it when it was opened. */
+    /**
+     * The stored records, together with the damage that was found when the store was opened.
+     */
     public record Loaded(List<SignedRecord> records, Found found) {
         public Loaded {
             records = List.copyOf(records);
@@ -84,7 +84,9 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         this.rewriteAbove = floor;
     }
 
-    /** Opens the records in a folder, which is made when it is absent. */
+    /**
+     * Opens the store in a directory, which is created if it does not exist.
+     */
     public static RecordFile open(
             Path folder, RandomGenerator random, Predicate<SignedRecord> verifier)
             throws IOException {
@@ -92,10 +94,9 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
     }
 
     /**
-     * Opens the records on a disk, which is this file's until {@link #close}.
-     *
-     * @param random makes the key of the seals, at the first start or when it is lost
-     * @param verifier asked about records that no seal proves
+     * Opens the store on a disk, which stays locked until {@link #close}.
+     * @param random used to generate the HMAC key, at the first start or if the key was lost
+     * @param verifier verifies the signatures of records that have no valid HMAC
      */
     public static RecordFile open(
             Disk disk, RandomGenerator random, Predicate<SignedRecord> verifier)
@@ -119,14 +120,13 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
     }
 
     /**
-     * Reads the records of a folder and changes nothing, also while its node runs.
-     *
-     * @throws IOException also when the node writes its files anew each time they are read
+     * Reads the records in a directory without modifying it. Can be used while the node is running.
+     * @throws IOException if reading fails, or if the node compacts the store during every attempt
      */
     public static List<SignedRecord> peek(Path folder, Predicate<SignedRecord> verifier)
             throws IOException {
         if (!Files.isDirectory(folder)) {
-            throw new IOException(folder + " holds no records: name the data-dir of a node");
+            throw new IOException(folder + " is not a record store: specify a node's data-dir");
         }
         var disk = FolderDisk.at(folder);
         for (int attempt = 0; attempt < PEEKS_MAX; attempt++) {
@@ -135,7 +135,7 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
                 return reading.records();
             }
         }
-        throw new IOException(folder + " changes while it is read: try again");
+        throw new IOException(folder + " kept changing while it was being read: try again");
     }
 
     static RecordFile of(
@@ -144,8 +144,7 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
     }
 
     /**
-     * All records, in the order in which they came. They are proven, or verified. As the first call
-     * it costs no second reading.
+     * Returns all records in the order in which they were stored. Each record was authenticated by its HMAC or its signature. If this is the first call after opening, the files are not read again.
      */
     public Loaded load() {
         var known = opened;
@@ -165,10 +164,8 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
     }
 
     /**
-     * As {@link RecordBodies}: a record that has rotted since is forgotten, so that it can be
-     * appended again.
-     *
-     * @throws UncheckedIOException when the disk does not answer
+     * Reads a record by its hash, as specified by {@link RecordBodies}. A record that has become corrupt is removed from the index, so that it can be appended again.
+     * @throws UncheckedIOException if the disk cannot be read
      */
     @Override
     public @Nullable SignedRecord read(Bytes hash) {
@@ -178,11 +175,13 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         } catch (IOException noAnswer) {
             throw new UncheckedIOException(noAnswer);
         } catch (MalformedRecord neverSealed) {
-            throw new IllegalStateException("sealed, and cannot be read", neverSealed);
+            throw new IllegalStateException("a stored record has a valid HMAC but cannot be parsed", neverSealed);
         }
     }
 
-    /** Returns when the records are on disk; none of them need be new. */
+    /**
+     * Appends records and returns once they are durable. Records that are already stored or superseded are skipped.
+     */
     public void append(Collection<SignedRecord> records) throws IOException {
         var fresh =
                 records.stream()
@@ -204,12 +203,16 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         shrink();
     }
 
-    /** As {@link #forget}, of records. */
+    /**
+     * Deletes the given records, like {@link #forget}.
+     */
     public void drop(Collection<SignedRecord> records) throws IOException {
         forget(records.stream().map(SignedRecord::hash).toList());
     }
 
-    /** Returns when the disk says that the records of these hashes are gone; they may be absent. */
+    /**
+     * Deletes the records with the given hashes and returns once the deletion is durable. Unknown hashes are ignored.
+     */
     public void forget(Collection<Bytes> hashes) throws IOException {
         var held = hashes.stream().filter(hash -> index.place(hash) != null).distinct().toList();
         say(held.stream().map(hash -> new Frame(Frame.Kind.DROP, hash)).toList());
@@ -233,7 +236,9 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
         return files.append(frames);
     }
 
-    /** Files that could not be written anew go on growing; they are as good as before. */
+    /**
+     * Compacts the store if most of it is obsolete. If compaction fails, the files stay valid and keep growing.
+     */
     private void shrink() {
         if (files.size() <= Math.max(rewriteAbove, 2 * index.bytes())) {
             return;
@@ -244,7 +249,7 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
             rewriteAbove = 2 * files.size();
             LOG.atWarn()
                     .setCause(notWritten)
-                    .log("The records could not be written anew; their log goes on growing");
+                    .log("failed to compact the record store; its log will keep growing");
         }
     }
 
@@ -266,7 +271,7 @@ public final class RecordFile implements RecordBodies, AutoCloseable {
             LOG.atWarn()
                     .addKeyValue("file", place.file().name())
                     .addKeyValue("at", place.at())
-                    .log("A record has rotted on disk; gossip has to fetch it again");
+                    .log("a stored record is corrupt and must be fetched again through gossip");
         }
         return body;
     }

@@ -17,19 +17,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which records rest where: what a {@link io.selvedge.replication.index.RecordSet} would hold of
- * them, without their bodies.
+ * An in-memory index of the stored records and their locations on disk. It applies the same merge rules as a {@link io.selvedge.replication.index.RecordSet}, but does not contain the record bodies.
  */
 final class RecordIndex {
     private final LinkedHashMap<Bytes, Held> byHash = new LinkedHashMap<>();
     private final HashMap<Bytes, List<Held>> bySlot = new HashMap<>();
     private long bytes;
 
-    /** A record that rests: what merging needs of it, and its place. */
+    /**
+     * The index entry of a stored record: the fields needed for merging, and the record's location.
+     */
     record Held(Bytes hash, Bytes slot, Version version, FramePlace place) {}
 
     /**
-     * What would become of a record, as {@link io.selvedge.replication.index.RecordSet#judge} says.
+     * Returns the result that merging a record would have, like {@link io.selvedge.replication.index.RecordSet#judge}.
      */
     Merged judge(SignedRecord record) {
         var rivals = bySlot.getOrDefault(record.slotHash(), List.of());
@@ -48,7 +49,9 @@ final class RecordIndex {
         return outweighed ? Merged.SUPERSEDED : Merged.EQUIVOCATION;
     }
 
-    /** Holds a record that outweighs what is held, and no longer what it outweighs. */
+    /**
+     * Adds a record unless it is already known or superseded, and removes the entries that it supersedes.
+     */
     void merge(SignedRecord record, FramePlace place) {
         var held = new Held(record.hash(), record.slotHash(), record.version(), place);
         var rivals = bySlot.getOrDefault(held.slot(), List.of());
@@ -75,17 +78,23 @@ final class RecordIndex {
         return held == null ? null : held.place();
     }
 
-    /** What is held, in the order in which it came. */
+    /**
+     * Returns all index entries in the order in which they were added.
+     */
     Collection<Held> held() {
         return Collections.unmodifiableCollection(byHash.values());
     }
 
-    /** The sizes of the frames of what is held, summed. */
+    /**
+     * Returns the total size of the frames of all indexed records, in bytes.
+     */
     long bytes() {
         return bytes;
     }
 
-    /** Holds only what has a place here, at that place. */
+    /**
+     * Updates the locations of all records after a compaction, and removes the records that have no new location.
+     */
     void move(Map<Bytes, FramePlace> places) {
         var moved = List.copyOf(byHash.values());
         byHash.clear();

@@ -6,10 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The good frames of a file, those behind a broken part too.
- *
- * @param end where the last of them ends
- * @param broken the bytes before that end which belong to none of them
+ * The valid frames of a record store file, including those that follow a corrupt region.
+ * @param end the offset at which the last valid frame ends
+ * @param broken the number of bytes before that offset that belong to no valid frame
  */
 record Scan(List<Found> good, int end, int broken) {
     static final Scan NOTHING = new Scan(List.of(), 0, 0);
@@ -20,7 +19,9 @@ record Scan(List<Found> good, int end, int broken) {
 
     record Found(Frame frame, FramePlace place) {}
 
-    /** What makes a frame a good one. */
+    /**
+     * Decides whether a parsed frame is authentic.
+     */
     @FunctionalInterface
     interface Proof {
         boolean holds(Found found, byte[] content);

@@ -12,11 +12,12 @@ import java.nio.file.Path;
 import java.util.Objects;
 
 /**
- * The versions of the own record key that are spoken for: a file that holds one, above which none
- * was given. Owned by one thread; calls block on the disk.
+ * Persists the highest version that is reserved for the node's own records, so that no version is reused after a restart. Calls block on the disk. Not thread-safe.
  */
 public final class SequenceFile {
-    /** What stands where no file is yet. */
+    /**
+     * The initial version, which is used if the file does not exist yet.
+     */
     public static final Version FIRST = new Version(1, 0);
 
     private final Disk disk;
@@ -29,23 +30,31 @@ public final class SequenceFile {
         this.reserved = reserved;
     }
 
-    /** Opens a sequence, or starts one at {@link #FIRST}. */
+    /**
+     * Opens a sequence file, or starts a new sequence at {@link #FIRST} if the file does not exist.
+     */
     public static SequenceFile open(Disk disk, String name) throws IOException {
         return new SequenceFile(disk, name, disk.list().contains(name) ? read(disk, name) : FIRST);
     }
 
-    /** As {@link #open(Disk, String)}, in a folder that may be absent. */
+    /**
+     * Opens a sequence file by its path, like {@link #open(Disk, String)}. The directory need not exist.
+     */
     public static SequenceFile open(Path file) throws IOException {
-        var folder = Objects.requireNonNull(file.toAbsolutePath().getParent(), "has a folder");
+        var folder = Objects.requireNonNull(file.toAbsolutePath().getParent(), "the sequence file must have a parent directory");
         return open(FolderDisk.at(folder), String.valueOf(file.getFileName()));
     }
 
-    /** All versions up to this one may have been given. */
+    /**
+     * Returns the highest reserved version. All versions up to this one may already have been used.
+     */
     public Version reserved() {
         return reserved;
     }
 
-    /** Returns when it is on disk. */
+    /**
+     * Reserves all versions up to the given version, and returns once the reservation is durable.
+     */
     public void reserve(Version upTo) throws IOException {
         byte[] text = "%d.%d\n".formatted(upTo.epoch(), upTo.sequence()).getBytes(US_ASCII);
         disk.replace(name, out -> out.write(text));
@@ -61,9 +70,7 @@ public final class SequenceFile {
                     Long.parseLong(text.substring(dot + 1)));
         } catch (IllegalArgumentException broken) {
             throw new IOException(
-                    "%s does not hold a version; write one above all that this key ever gave, as in"
-                                    .formatted(name)
-                            + " 1.0",
+                    ("%s does not contain a valid version; write a version to it" + " that is higher than any this node's key has used, in a format" + " such as 1.0").formatted(name),
                     broken);
         }
     }

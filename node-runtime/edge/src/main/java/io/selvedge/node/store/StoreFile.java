@@ -6,8 +6,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * One of the two files that hold the records. A snapshot is written whole and never changed; the
- * log of the same generation goes on from there. The highest generation counts.
+ * Identifies one of the two files of the record store. A snapshot is written once and never modified, and the log of the same generation contains the later changes. Only the highest generation is current.
  */
 record StoreFile(Part part, long generation) {
     private static final Pattern NAME = Pattern.compile("(snapshot|log)\\.([1-9][0-9]{0,17})");

@@ -21,8 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The writing side of the two files that hold the records. What a call says is on disk when it
- * returns; a call that fails has said nothing, and the next begins by clearing away what it left.
+ * Writes the snapshot and the log of the record store. A write is durable when the call returns. A failed write has no effect, and its partial data is removed before the next write.
  */
 final class StoreFiles {
     private static final Logger LOG = LoggerFactory.getLogger(StoreFiles.class);
@@ -37,10 +36,14 @@ final class StoreFiles {
     private boolean ragged;
     private boolean doubtful;
 
-    /** Where the body of a record is found while the files are written anew. */
+    /**
+     * Provides the record bodies during a compaction.
+     */
     @FunctionalInterface
     interface Bodies {
-        /** Null leaves the record out. */
+        /**
+         * Returns the body of a record, or null to omit the record from the new snapshot.
+         */
         @Nullable Bytes of(Held held) throws IOException;
     }
 
@@ -54,12 +57,16 @@ final class StoreFiles {
         this.highest = generation;
     }
 
-    /** The bytes of both files. */
+    /**
+     * Returns the total size of the snapshot and the log, in bytes.
+     */
     long size() {
         return snapshotEnd + logEnd;
     }
 
-    /** The body of the frame at a place; null when it is not what was sealed there. */
+    /**
+     * Returns the body of the frame at a location, or null if the frame is missing or its HMAC is invalid.
+     */
     @Nullable Bytes read(FramePlace place) throws IOException {
         try {
             byte[] bytes = disk.read(place.file().name(), place.at(), place.size());
@@ -74,8 +81,7 @@ final class StoreFiles {
     }
 
     /**
-     * Cuts off what lies behind the last good frame of the log; false when only {@link #rewrite}
-     * makes the files fit for {@link #append} again.
+     * Truncates the log after its last valid frame. Returns false if a {@link #rewrite} is required before the next {@link #append}.
      */
     boolean clear() {
         if (ragged) {
@@ -91,12 +97,16 @@ final class StoreFiles {
         return !ragged && !doubtful;
     }
 
-    /** Says that something lies behind the last good frame of the log. */
+    /**
+     * Records that the log has a torn tail after its last valid frame.
+     */
     void isRagged() {
         ragged = true;
     }
 
-    /** Adds frames to the log; to be called when the files are {@link #clear}. */
+    /**
+     * Appends frames to the log and returns their locations. Must only be called after a successful {@link #clear} or {@link #rewrite}.
+     */
     List<FramePlace> append(Collection<Frame> frames) throws IOException {
         var bytes = new ByteArrayOutputStream();
         var places = new ArrayList<FramePlace>();
@@ -117,7 +127,9 @@ final class StoreFiles {
         return places;
     }
 
-    /** Begins the next generation with a snapshot of what is held, and says where it lies now. */
+    /**
+     * Starts the next generation with a snapshot of the given records, and returns their new locations by hash.
+     */
     Map<Bytes, FramePlace> rewrite(Collection<Held> held, Bodies bodies) throws IOException {
         var next = new Row(new StoreFile(Part.SNAPSHOT, ++highest));
         var places = new HashMap<Bytes, FramePlace>();
@@ -143,7 +155,9 @@ final class StoreFiles {
         return places;
     }
 
-    /** A file that is being written. */
+    /**
+     * Appends frames to a new snapshot file and tracks its size.
+     */
     private final class Row {
         private final StoreFile file;
         private long end;
@@ -160,7 +174,9 @@ final class StoreFiles {
         }
     }
 
-    /** A snapshot that may or may not be there would hide what is appended to the log from now. */
+    /**
+     * Deletes a snapshot whose write failed. If the snapshot does exist, it would hide everything that is appended to the current log from now on.
+     */
     private void withdraw(StoreFile next) {
         try {
             disk.delete(next.name());
@@ -183,7 +199,7 @@ final class StoreFiles {
                 LOG.atDebug()
                         .addKeyValue("file", file.name())
                         .setCause(leftToTheNextStart)
-                        .log("An outdated file of records stays until the next start");
+                        .log("failed to delete an obsolete record file; will retry at" + " the next start");
             }
         }
     }

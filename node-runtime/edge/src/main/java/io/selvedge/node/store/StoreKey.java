@@ -16,9 +16,7 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key, of this node alone, that seals what it has verified, so that it need not verify it again
- * (HMAC-SHA-256, cut to {@value #SEAL_SIZE} bytes). Kept in a file with a checksum. Owned by one
- * thread.
+ * The node-local HMAC key that authenticates stored records, so that their signatures need not be verified again. The algorithm is HMAC-SHA-256, truncated to {@value #SEAL_SIZE} bytes. The key is stored in a file with a checksum. Not thread-safe.
  */
 final class StoreKey {
     static final String NAME = "store.key";
@@ -37,7 +35,9 @@ final class StoreKey {
         }
     }
 
-    /** The key that is there; null when there is none, or it is broken. */
+    /**
+     * Reads the key from disk, or returns null if the key file is missing or corrupt.
+     */
     static @Nullable StoreKey read(Disk disk) throws IOException {
         byte[] file;
         try {
@@ -49,7 +49,9 @@ final class StoreKey {
         return Arrays.equals(file, file(key)) ? new StoreKey(key) : null;
     }
 
-    /** Makes a key and puts it on disk. */
+    /**
+     * Generates a new key and writes it to disk.
+     */
     static StoreKey mint(Disk disk, RandomGenerator random) throws IOException {
         byte[] key = new byte[SIZE];
         random.nextBytes(key);
@@ -57,7 +59,9 @@ final class StoreKey {
         return new StoreKey(key);
     }
 
-    /** The seal of a frame: over its place, and over its bytes, which begin at an index. */
+    /**
+     * Computes the HMAC over a frame's location and its bytes, which start at index {@code from}.
+     */
     byte[] seal(FramePlace place, byte[] bytes, int from) {
         mac.update(
                 ByteBuffer.allocate(17)
@@ -69,7 +73,9 @@ final class StoreKey {
         return Arrays.copyOf(mac.doFinal(), SEAL_SIZE);
     }
 
-    /** Whether the frame whose bytes begin at an index was sealed for this place. */
+    /**
+     * Returns whether the frame whose bytes start at index {@code from} has a valid HMAC for the given location.
+     */
     boolean proves(FramePlace place, byte[] bytes, int from) {
         int end = from + place.size();
         byte[] found = Arrays.copyOfRange(bytes, end - SEAL_SIZE, end);

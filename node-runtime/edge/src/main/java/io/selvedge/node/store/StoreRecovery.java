@@ -21,8 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the files of a store say when it is opened. Reads only. Trusts a frame by its seal; when
- * there is no key, or no frame at all was sealed by it, a record by its signature.
+ * Reads the files of a record store when it is opened, without modifying them. Frames are authenticated by their HMAC. If the key is missing or no frame has a valid HMAC, records are authenticated by their signatures instead.
  */
 final class StoreRecovery {
     private final Disk disk;
@@ -59,7 +58,9 @@ final class StoreRecovery {
         return reading;
     }
 
-    /** The generation that counts; 0 when the store begins now. */
+    /**
+     * Returns the current generation, which is the highest one on the disk, or 0 for a new store.
+     */
     static long generation(Disk disk) throws IOException {
         return disk.list().stream()
                 .flatMap(name -> StoreFile.parse(name).stream())
@@ -68,7 +69,9 @@ final class StoreRecovery {
                 .orElse(0);
     }
 
-    /** The one that was read. */
+    /**
+     * Returns the generation that was read.
+     */
     long generation() {
         return generation;
     }
@@ -77,35 +80,47 @@ final class StoreRecovery {
         return index;
     }
 
-    /** The bytes of a record that was read. */
+    /**
+     * Returns the bytes of a recovered record, or null if there is no record with that hash.
+     */
     @Nullable Bytes body(Bytes hash) {
         var record = bodies.get(hash);
         return record == null ? null : record.bytes();
     }
 
-    /** All records, in the order in which they came. */
+    /**
+     * Returns all recovered records in the order in which they were stored.
+     */
     List<SignedRecord> records() {
         return index.held().stream()
                 .flatMap(held -> Stream.ofNullable(bodies.get(held.hash())))
                 .toList();
     }
 
-    /** The files in which more than the end of the log is broken. */
+    /**
+     * Returns the names of the files that are corrupt. A torn tail of the log is not treated as corruption.
+     */
     Set<String> damaged() {
         return damaged;
     }
 
-    /** Files that no longer count. */
+    /**
+     * Returns the names of the files of earlier generations.
+     */
     Set<String> outdated() {
         return outdated;
     }
 
-    /** Whether signatures were verified, because seals could not be. */
+    /**
+     * Returns whether signatures were verified because the HMACs could not be.
+     */
     boolean isUnproven() {
         return unproven;
     }
 
-    /** Whether there are records that lie in no file of the generation. */
+    /**
+     * Returns whether a legacy log was read, whose records are not yet in the files of the current generation.
+     */
     boolean isMigrated() {
         return migrated;
     }
@@ -118,7 +133,9 @@ final class StoreRecovery {
         return logEnd;
     }
 
-    /** What lies behind the last good frame of the log. */
+    /**
+     * Returns the number of bytes after the last valid frame of the log.
+     */
     long torn() {
         return torn;
     }
@@ -189,7 +206,9 @@ final class StoreRecovery {
         bodies.put(record.hash(), record);
     }
 
-    /** Nobody can prove a drop that is not sealed. */
+    /**
+     * Applies a deletion, unless the HMACs could not be verified. Deletions have no signature, so only the HMAC can authenticate them.
+     */
     private void drop(Bytes hash) {
         if (!unproven) {
             index.remove(hash);
@@ -201,9 +220,7 @@ final class StoreRecovery {
             return SignedRecord.parse(found.frame().body());
         } catch (MalformedRecord notOfThisVersion) {
             throw new IOException(
-                    "%s holds a record that this version cannot read; go back to the version"
-                                    .formatted(found.place().file().name())
-                            + " that wrote it, or move the file away",
+                    ("%s contains a record that this version cannot read; run the" + " version that wrote it, or move the file out of the directory").formatted(found.place().file().name()),
                     notOfThisVersion);
         }
     }

@@ -10,7 +10,9 @@ import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes files that were read fit for use: what was broken is copied aside, and written anew. */
+/**
+ * Makes a recovered record store usable for writing. Corrupt files are backed up and then rewritten.
+ */
 final class StoreRepair {
     private static final String ASIDE = ".broken";
 
@@ -48,7 +50,9 @@ final class StoreRepair {
         return RecordFile.of(disk, files, reading, found, floor);
     }
 
-    /** All good frames can be found again: a disk without room for more keeps nobody from them. */
+    /**
+     * Truncates a torn log and tries to rewrite corrupt files. A failed rewrite, for example on a full disk, is tolerated because the valid frames remain readable.
+     */
     private void patch() {
         if (reading.torn() > 0) {
             files.isRagged();
@@ -59,7 +63,7 @@ final class StoreRepair {
             } catch (IOException notNow) {
                 LOG.atWarn()
                         .setCause(notNow)
-                        .log("Broken records could not be written anew; used as they are");
+                        .log("failed to rewrite the corrupt record files; using them as they are");
             }
         }
         files.clear();
@@ -71,7 +75,9 @@ final class StoreRepair {
         index.move(files.rewrite(held, record -> reading.body(record.hash())));
     }
 
-    /** At most the copies of one repair are kept, or a rotting disk would fill up with them. */
+    /**
+     * Backs up the corrupt files. The backups of earlier repairs are deleted, so that a failing disk does not fill up with copies.
+     */
     private void keepAside(Set<String> aside) throws IOException {
         for (var name : disk.list()) {
             if (name.endsWith(ASIDE)) {
@@ -88,13 +94,15 @@ final class StoreRepair {
                     LOG.atWarn()
                             .addKeyValue("file", name)
                             .setCause(notNow)
-                            .log("A broken file of records could not be kept aside");
+                            .log("failed to back up a corrupt record file");
                 }
             }
         }
     }
 
-    /** What stays is in nobody's way, and the next start tries again. */
+    /**
+     * Deletes a file. A failure is only logged, because a leftover file is harmless and the next start retries.
+     */
     private void remove(String name) {
         try {
             disk.delete(name);
@@ -102,7 +110,7 @@ final class StoreRepair {
             LOG.atWarn()
                     .addKeyValue("file", name)
                     .setCause(notNow)
-                    .log("A file that no longer counts could not be removed");
+                    .log("failed to delete an obsolete record file");
         }
     }
 }

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
 /**
- * What a node keeps on disk: its records, and the numbers that it must never give twice. Every
- * write is on disk before the call returns, and no crash leaves a file that cannot be read. {@link
- * io.selvedge.node.store.RecordFile} is the way in. The files lie on a {@link
- * io.selvedge.disk.Disk}: a folder, or memory that fails as folders do.
+ * A node's persistent storage for its records and for the version numbers that it must never reuse.
+ * <p>Every write is durable before the call returns, and a crash never leaves an unreadable file. {@link io.selvedge.node.store.RecordFile} is the entry point. The files are stored on a {@link io.selvedge.disk.Disk}, which is either a directory or an in-memory simulation with the same failure modes.
  */
 @NullMarked
 package io.selvedge.node.store;

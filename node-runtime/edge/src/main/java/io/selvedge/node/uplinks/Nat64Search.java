@@ -11,8 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the host's resolver for its network's NAT64 (RFC 7050), and waits for no answer. Asked by
- * one thread.
+ * Discovers the network's NAT64 prefix through the host's DNS resolver (RFC 7050). Lookups run in the background and never block the caller. Not thread-safe.
  */
 final class Nat64Search {
     private static final Duration AGAIN = Duration.ofSeconds(15);
@@ -20,7 +19,9 @@ final class Nat64Search {
     private volatile @Nullable Nat64 found;
     private long due = System.nanoTime();
 
-    /** What was found last; null for none. */
+    /**
+     * Returns the most recently discovered NAT64 prefix, or null if there is none. Starts a new lookup if the refresh interval has passed.
+     */
     @Nullable Nat64 now() {
         if (System.nanoTime() - due >= 0) {
             due = System.nanoTime() + AGAIN.toNanos();
@@ -37,7 +38,7 @@ final class Nat64Search {
                             .toList();
             found = Nat64.of(answers).orElse(null);
         } catch (UnknownHostException silent) {
-            // What was found stays.
+            // The previous result remains in use.
         }
     }
 }

@@ -42,17 +42,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shell around {@link UplinkSelector}: finds the host's uplinks, meters them, knocks by them,
- * and says which way tunnels are to go. Where the settings name none, the best default route of
- * each family is one. Thread-safe.
+ * Discovers, meters and probes the host's uplinks, and uses {@link UplinkSelector} to choose the uplink for tunnels. If no uplinks are configured, the best default route of each IP family is treated as an uplink. Thread-safe.
  */
 public final class UplinkController implements AutoCloseable {
     private static final String PART = "uplinks";
 
-    /** Connectors, and public peers for when those are away. */
+    /**
+     * The maximum number of IKE endpoints probed per uplink. Connectors come first, and public peers are added in case the connectors are down.
+     */
     private static final int DOORS = 3;
 
-    /** Rounds that tunnels have to leave a spent uplink without a loss. */
+    /**
+     * The number of rounds that tunnels get to move off an uplink with an exhausted data budget without losing packets.
+     */
     private static final int GRACE = 3;
 
     private final UplinkSettings settings;
@@ -70,7 +72,8 @@ public final class UplinkController implements AutoCloseable {
     private String noted = "";
 
     /**
-     * @param changes grows when the host's devices, addresses or routes may have become others
+     * Creates a controller for the uplinks in the node's settings.
+     * @param changes a counter that increases whenever the host's interfaces, addresses or routes may have changed
      */
     public UplinkController(NodeSettings node, LongSupplier changes, StatusRegistry board) {
         this.settings = node.uplinks();
@@ -87,7 +90,9 @@ public final class UplinkController implements AutoCloseable {
         }
     }
 
-    /** Called once a second, and before the first plan. */
+    /**
+     * Runs one round of uplink selection and returns the current choice. Must be called once per second, and once before the first plan is computed.
+     */
     public synchronized UplinkChoice next() {
         look();
         var usable = present.stream().filter(each -> !isSpent(each.device())).toList();
@@ -171,11 +176,13 @@ public final class UplinkController implements AutoCloseable {
         } catch (IOException failed) {
             looks.failed();
             board.notes()
-                    .say("meters", "uplinks cannot be read, or their use not be noted: " + failed);
+                    .say("meters", "failed to read the uplinks or to save their data usage: " + failed);
         }
     }
 
-    /** A node that starts again goes on by the uplink that its tunnels have. */
+    /**
+     * Returns the selector, and creates it on first use from the saved choice, so that a restarted node stays on the uplink that its tunnels use.
+     */
     private UplinkSelector watch() {
         if (watch == null) {
             try {
@@ -200,7 +207,9 @@ public final class UplinkController implements AutoCloseable {
                                 && (!isManaged() || each.device().equals(one.device())));
     }
 
-    /** Only for one that has no IPv4 beside it. */
+    /**
+     * Returns the NAT64 prefix for an IPv6-only uplink, or null if the uplink also has IPv4 or no prefix is known.
+     */
     private @Nullable Nat64 nat64(Uplink one) {
         if (!one.address().isV6() || siblings(one).findAny().isPresent()) {
             return null;
@@ -208,7 +217,9 @@ public final class UplinkController implements AutoCloseable {
         return settings.nat64() == null ? search.now() : settings.nat64();
     }
 
-    /** Those by which a connector can be reached. */
+    /**
+     * Returns the uplinks that have an address family in which a connector can be reached.
+     */
     private List<Offer> offers(List<Uplink> usable) {
         var peers =
                 peers().filter(peer ->
@@ -256,7 +267,9 @@ public final class UplinkController implements AutoCloseable {
                 .flatMap(decided -> decided.plan().peers().values().stream());
     }
 
-    /** Whether no connector's tunnel carries. */
+    /**
+     * Returns whether none of the tunnels to connectors is healthy.
+     */
     private boolean isInDoubt() {
         return peers().filter(peer -> peer.daemon() == PeerPlan.Daemon.RELAY)
                 .flatMap(peer -> Stream.ofNullable(board.tunnels().health().get(peer.name())))
@@ -323,8 +336,8 @@ public final class UplinkController implements AutoCloseable {
                             PART,
                             amiss
                                     + (spent
-                                            ? ": no tunnel leaves the site until another uplink is there, the budget renews, or selvedge.node.uplinks has a larger one"
-                                            : ": the host's own routes decide; see to selvedge.node.uplinks"));
+                                            ? "; tunnels cannot leave the site until another" + " uplink is available, the data budget resets, or" + " the budget in selvedge.node.uplinks is increased"
+                                            : "; falling back to the host's own routes; check" + " selvedge.node.uplinks"));
         } else {
             board.faults().clear(PART);
             note(chosen);
@@ -332,9 +345,9 @@ public final class UplinkController implements AutoCloseable {
         if (chosen == null || amiss.isEmpty()) {
             board.notes().clear(PART);
         } else {
-            var doubt = isInDoubt() ? ", by which no connector answers" : "";
+            var doubt = isInDoubt() ? ", but no connector responds on that uplink" : "";
             board.notes()
-                    .say(PART, "%s: tunnels go by %s%s".formatted(amiss, chosen.device(), doubt));
+                    .say(PART, "%s; tunnels use %s%s".formatted(amiss, chosen.device(), doubt));
         }
     }
 
@@ -345,7 +358,7 @@ public final class UplinkController implements AutoCloseable {
                 noted = chosen.words();
             }
         } catch (IOException full) {
-            // A node that starts without it chooses anew.
+            // Without the saved choice, a restarted node selects an uplink again.
         }
     }
 

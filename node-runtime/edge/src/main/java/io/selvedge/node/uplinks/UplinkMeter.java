@@ -16,17 +16,23 @@ import java.time.LocalDate;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Counts what a metered device carries, over restarts and boots. Owned by one thread. */
+/**
+ * Measures the data usage of a metered network interface, and persists the usage across restarts and reboots. Not thread-safe.
+ */
 final class UplinkMeter {
     private static final Path COUNTERS = Path.of("/proc/net/dev");
     private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
 
-    /** Fields of a device's line, behind its name. */
+    /**
+     * The index of the received-bytes field in a line of /proc/net/dev, counted after the interface name.
+     */
     private static final int RECEIVED = 0;
 
     private static final int SENT = 8;
 
-    /** So often it is written in a month at most; a cut of the power forgets as small a part. */
+    /**
+     * The approximate maximum number of writes to the usage file per month. A power failure loses at most the corresponding fraction of the budget.
+     */
     private static final int WRITES = 500;
 
     private final String device;
@@ -56,7 +62,9 @@ final class UplinkMeter {
         }
     }
 
-    /** Null before its device was ever there. */
+    /**
+     * Returns the usage in the current billing period, or null if the interface has never been present.
+     */
     @Nullable Usage usage() {
         return usage;
     }
@@ -65,7 +73,9 @@ final class UplinkMeter {
         return usage != null && budget.isSpent(usage);
     }
 
-    /** Counts also when the disk takes nothing. */
+    /**
+     * Reads the interface counters and updates the usage. The usage in memory is updated even if the file cannot be written.
+     */
     void look(LocalDate today) throws IOException {
         var before = usage;
         var reading = reading();

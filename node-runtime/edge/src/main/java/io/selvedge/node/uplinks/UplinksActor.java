@@ -12,13 +12,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets an {@link UplinkController} look every second, and tells the core when the way out is
- * another.
+ * Runs the {@link UplinkController} once per second, and notifies the node's core logic when the selected uplink changes.
  */
 public final class UplinksActor {
     private static final Duration ROUND = Duration.ofSeconds(1);
 
-    /** A round is over. */
+    /**
+     * The timer message that triggers the next round of uplink selection.
+     */
     public record RoundOver() {}
 
     private UplinksActor() {}

@@ -23,9 +23,11 @@ class HintsTest {
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
 
-    /** Prints what it is told to, on a fabric that it is told of. */
-    @SuppressWarnings("UnusedVariable") // the parser looks at them
-    @Command(name = "say")
+    /**
+     * A test command that prints its argument and then fails with the same text. It accepts the options that select a fabric.
+     */
+    @SuppressWarnings("UnusedVariable") // picocli accesses the fields by reflection
+    @Command(name = "print")
     private static final class Say implements Runnable {
         @Spec private CommandSpec spec = CommandSpec.create();
         @Mixin private NodeSocket node = new NodeSocket();
@@ -46,27 +48,27 @@ class HintsTest {
 
     @Test
     void commandsAreAboutTheSameFabric() {
-        assertSaid("see 'selvedge say it', or ask", "see 'selvedge say it --lab demo', or ask");
-        assertSaid("to see why: selvedge say a b", "to see why: selvedge say a b --lab demo");
-        assertSaid("in a pod: selvedge say a -- ls", "in a pod: selvedge say a --lab demo -- ls");
+        assertSaid("see 'selvedge print it', or ask", "see 'selvedge print it --lab demo', or ask");
+        assertSaid("to see why: selvedge print a b", "to see why: selvedge print a b --lab demo");
+        assertSaid("in a pod: selvedge print a -- ls", "in a pod: selvedge print a --lab demo -- ls");
     }
 
     @Test
     void whatHasNoSuchOptionOrHasItStaysAsItIs() {
         assertSaid("see 'selvedge version'", "see 'selvedge version'");
-        assertSaid("see 'selvedge say --lab b'", "see 'selvedge say --lab b'");
-        assertSaid("selvedge says: all is well", "selvedge says: all is well");
+        assertSaid("see 'selvedge print --lab b'", "see 'selvedge print --lab b'");
+        assertSaid("selvedge prints: all is well", "selvedge prints: all is well");
     }
 
     @Test
     void programsReadWhatWasSaid() {
-        run("say", "see 'selvedge say'", "--socket", "/s", "-o", "json");
-        assertThat(out).hasToString("see 'selvedge say'\n");
-        assertThat(err).hasToString("selvedge: see 'selvedge say --socket /s'\n");
+        run("print", "see 'selvedge print'", "--socket", "/s", "-o", "json");
+        assertThat(out).hasToString("see 'selvedge print'\n");
+        assertThat(err).hasToString("selvedge: see 'selvedge print --socket /s'\n");
     }
 
     private void assertSaid(String text, String printed) {
-        run("say", "--lab", "demo", "--", text);
+        run("print", "--lab", "demo", "--", text);
         assertThat(out).hasToString(printed + "\n");
         assertThat(err).hasToString("selvedge: " + printed + "\n");
     }
@@ -74,7 +76,7 @@ class HintsTest {
     private void run(String... args) {
         out.getBuffer().setLength(0);
         err.getBuffer().setLength(0);
-        NodeMain.commandLine(new NamedCommands(List.of("say"), _ -> new Say()), args)
+        NodeMain.commandLine(new NamedCommands(List.of("print"), _ -> new Say()), args)
                 .setOut(new PrintWriter(out))
                 .setErr(new PrintWriter(err))
                 .execute(args);

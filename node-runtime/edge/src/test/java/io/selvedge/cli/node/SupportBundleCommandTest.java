@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** O2: secrets that have found their way into settings or logs stay out of a bundle. */
+/**
+ * Tests that a support bundle omits secrets that appear in settings or logs.
+ */
 class SupportBundleCommandTest {
     @ParameterizedTest
     @ValueSource(

@@ -15,14 +15,14 @@ class TableTest {
                                 "path",
                                 "direct for 3 s; both on one LAN",
                                 "Grant a@1.2,Endpoint b@3.4")
-                        .row("ike", "stands", "");
+                        .row("ike", "active", "");
         assertThat(table.within(40))
                 .isEqualTo(
                         """
                         LINK  WHY               RECORDS
                         path  direct for 3 s;   Grant a@1.2,
                               both on one LAN   Endpoint b@3.4
-                        ike   stands
+                        ike   active
                         """);
         assertThat(table.within(10).lines()).contains("path  direct  Grant");
         assertThat(table.toString()).contains("  direct for 3 s; both on one LAN  Grant a@1.2,End");

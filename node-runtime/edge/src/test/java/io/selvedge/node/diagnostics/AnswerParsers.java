@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.diagnostics;
 
-/** What reads the answers of other nodes, for the fuzzer. */
+/**
+ * Exposes the parsers for diagnostic replies from other nodes to the fuzzer.
+ */
 public final class AnswerParsers {
     private AnswerParsers() {}
 

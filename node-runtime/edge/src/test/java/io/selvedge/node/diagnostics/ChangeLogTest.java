@@ -36,8 +36,8 @@ class ChangeLogTest {
         var two = log.changes().getLast();
         assertThat(two.at()).isEqualTo(1_000);
         assertThat(two.before()).isEqualTo(first);
-        assertThat(two.after()).as("later words are no part of it").isEqualTo(then);
-        assertThat(log.changes().getFirst().before()).as("it may be old").isNull();
+        assertThat(two.after()).as("later view updates are not part of the change").isEqualTo(then);
+        assertThat(log.changes().getFirst().before()).as("the first change may predate this process").isNull();
     }
 
     @Test

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two changes of one Community, which concern all nodes: "one" after 100 seconds, "two" after 200;
- * it is asked after 260.
+ * Tests the convergence report with two changes to one Community that affect all nodes. Change "one" happens at 100 s and change "two" at 200 s. The report is requested at 260 s.
  */
 class ConvergenceReportTest {
     private static final long SECOND = 1_000_000_000;
@@ -46,11 +45,11 @@ class ConvergenceReportTest {
         well(0, arrival(0, one, 101, 102L), arrival(0, two, 201, 203L));
         well(1, arrival(1, before, 1, 2L), arrival(1, one, 104, 108L));
         well(2, arrival(2, before, 1, 2L), arrival(2, two, 230, 240L));
-        var body = ask(1);
+        var body = report(1);
         assertThat(body.at("/change/at").textValue()).isEqualTo("2026-11-22T10:01:40Z");
         assertThat(body.at("/change/carrying").intValue()).isEqualTo(3);
         assertThat(body.at("/nodes").findValues("toCarriesSeconds"))
-                .as("node2 heard of both at once")
+                .as("node2 received both changes at once")
                 .extracting(JsonNode::doubleValue)
                 .containsExactly(2.0, 8.0, 140.0);
         assertThat(body.at("/sites/1/toKernel/changes").intValue()).isEqualTo(2);
@@ -65,7 +64,7 @@ class ConvergenceReportTest {
         ask(2, true, "degraded", null, arrival(2, one, 101, 102L), arrival(2, two, 210, null));
         ask(3, false, "carries", null, arrival(3, one, 101, 102L));
         ask(4, false, "unknown", "node4 does not answer");
-        var body = ask();
+        var body = report();
         assertThat(body.at("/change/id").textValue()).isEqualTo("two");
         assertThat(body.at("/change/nodes").intValue()).isEqualTo(5);
         assertThat(body.at("/change/carrying").intValue()).isEqualTo(2);
@@ -79,15 +78,19 @@ class ConvergenceReportTest {
         assertThat(body.at("/sites/1/silent").intValue()).isOne();
     }
 
-    /** Whoever carried a change has it, whatever becomes of its tunnels or of what is wanted. */
+    /**
+     * A node that has applied a change keeps that state, even if its tunnels fail or the desired state changes again.
+     */
     @Test
     void whatArrivedStaysArrived() throws IOException {
         ask(1, false, "dead", null, arrival(1, one, 101, 102L));
-        assertThat(ask(1).at("/nodes/0/state").textValue()).isEqualTo("carries");
-        assertThat(ask(2).at("/nodes/0/state").textValue()).isEqualTo("behind");
+        assertThat(report(1).at("/nodes/0/state").textValue()).isEqualTo("carries");
+        assertThat(report(2).at("/nodes/0/state").textValue()).isEqualTo("behind");
     }
 
-    /** It was held before that was wanted again, and then nobody was to do anything. */
+    /**
+     * The node had already applied this state before the state became desired again, so there is no latency to measure.
+     */
     @Test
     void whatIsWantedAgainIsNotTimedByWhenItFirstCame() throws IOException {
         var again = new Change("one", 250 * SECOND, two, one);
@@ -100,7 +103,9 @@ class ConvergenceReportTest {
         assertThat(body.at("/nodes/0/toCarriesSeconds").isNull()).isTrue();
     }
 
-    /** A build that tells no arrivals, and a node that began after the change. */
+    /**
+     * Covers a node whose version reports no apply times, and a node that started after the change.
+     */
     @Test
     void whatNobodyTimedIsNoFigure() throws IOException {
         well(0);
@@ -108,7 +113,7 @@ class ConvergenceReportTest {
                 1,
                 new Arrival(
                         GrantDigest.told(two, SmallFabric.subject(1)), false, 250 * SECOND, 251L));
-        var body = ask(2);
+        var body = report(2);
         assertThat(body.at("/nodes").findValuesAsText("state"))
                 .containsExactly("carries", "carries");
         assertThat(body.at("/nodes").findValuesAsText("toKernelSeconds"))
@@ -117,7 +122,9 @@ class ConvergenceReportTest {
         assertThat(body.at("/sites/0/toKernel/p50Seconds").isNull()).isTrue();
     }
 
-    /** As on an edge, and on a cloud node without manifests. */
+    /**
+     * Edge nodes, and cloud nodes without manifests, know of no changes.
+     */
     @Test
     void withoutAChangeThatIsKnownWhatIsBelievedCounts() throws IOException {
         well(1, arrival(1, two, 201, 202L));
@@ -132,7 +139,7 @@ class ConvergenceReportTest {
     void whatNodesCountedAddsUpBySite() throws IOException {
         well(1);
         well(2);
-        var body = ask();
+        var body = report();
         assertThat(body.at("/sites/0/site").textValue()).isEqualTo("plant");
         assertThat(body.at("/sites/0/toKernel/changes").intValue()).isEqualTo(4);
         assertThat(body.at("/sites/0/toKernel/p50Seconds").doubleValue()).isEqualTo(0.5);
@@ -177,11 +184,11 @@ class ConvergenceReportTest {
                                 List.of(arrivals))));
     }
 
-    private JsonNode ask() throws IOException {
+    private JsonNode report() throws IOException {
         return json(new ConvergenceReport(two, changes, nodes, now()).ofAll());
     }
 
-    private JsonNode ask(int change) throws IOException {
+    private JsonNode report(int change) throws IOException {
         return json(new ConvergenceReport(two, changes, nodes, now()).of(change));
     }
 

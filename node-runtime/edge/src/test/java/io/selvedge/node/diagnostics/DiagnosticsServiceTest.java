@@ -31,7 +31,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Nodes that ask each other why packets pass, without a network. */
+/**
+ * Tests diagnostic queries between nodes, such as {@code explain} and {@code ping}. The nodes call each other directly, without a network.
+ */
 class DiagnosticsServiceTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<Double> LOST = List.of(-1.0, -1.0, -1.0);
@@ -39,7 +41,7 @@ class DiagnosticsServiceTest {
     private final SmallFabric fabric = new SmallFabric("127.0.86.0/24", 3);
     private final Map<IpAddress, BiFunction<IpAddress, String, String>> running = new HashMap<>();
     private final Map<Integer, StatusRegistry> boards = new HashMap<>();
-    private final List<String> asked = new CopyOnWriteArrayList<>();
+    private final List<String> echoRequests = new CopyOnWriteArrayList<>();
     private List<Double> echoes = List.of(1.5, -1.0);
     private final Set<String> silentPods = new TreeSet<>();
     private final Set<IpAddress> frozen = ConcurrentHashMap.newKeySet();
@@ -51,20 +53,22 @@ class DiagnosticsServiceTest {
 
     @Test
     void bothEndsTell() throws IOException {
-        var answer = answer(cloud.answer(List.of("explain", "node1", "10.244.2.9")));
-        assertThat(answer.at("/status").intValue()).isEqualTo(200);
-        var body = answer.get("body");
+        var response = answer(cloud.answer(List.of("explain", "node1", "10.244.2.9")));
+        assertThat(response.at("/status").intValue()).isEqualTo(200);
+        var body = response.get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/ways/0/from").textValue()).isEqualTo("node1");
         assertThat(body.at("/ways/1/from").textValue()).isEqualTo("node2");
         assertThat(body.at("/ways/1/links/0/link").textValue()).isEqualTo("grant");
         assertThat(body.get("broken").isNull()).isTrue();
-        assertThat(asked)
-                .as("the first answer tells, also of the pod that was named")
+        assertThat(echoRequests)
+                .as("one echo request each to the probe pod and to the named pod")
                 .containsExactly("null 10.244.2.254 1", "null 10.244.2.9 1");
     }
 
-    /** Its node is well, so nothing else would tell. */
+    /**
+     * The pod's node is healthy, so no other check would reveal the problem.
+     */
     @Test
     void aPodThatAloneIsSilentIsNamed() throws IOException {
         silentPods.add("10.244.2.9");
@@ -76,7 +80,7 @@ class DiagnosticsServiceTest {
             assertThat(body.at("/broken/says").textValue())
                     .isEqualTo("10.244.2.9 answers none, and node2 does: it is that pod");
         }
-        assertThat(broken(cloud).isNull()).as("between the nodes all is well").isTrue();
+        assertThat(broken(cloud).isNull()).as("the path between the nodes is healthy").isTrue();
     }
 
     @Test
@@ -86,7 +90,7 @@ class DiagnosticsServiceTest {
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/ways/0/links")).isNotEmpty();
         assertThat(body.at("/ways/1/problem").textValue()).startsWith("node2 does not answer");
-        assertThat(body.at("/ways/1/links")).as("what the records say").hasSize(2);
+        assertThat(body.at("/ways/1/links")).as("the checks that can be derived from the records").hasSize(2);
     }
 
     @Test
@@ -147,7 +151,7 @@ class DiagnosticsServiceTest {
         var broken = broken(cloud);
         assertThat(broken.get("from").textValue()).isEqualTo("node2");
         assertThat(broken.get("says").textValue())
-                .as("nobody elsewhere rules this terminal")
+                .as("escape sequences from a remote node are removed")
                 .isEqualTo("none  [31mfor [0m 3 s");
     }
 
@@ -159,7 +163,9 @@ class DiagnosticsServiceTest {
         assertThat(broken(cloud).get("says").textValue()).isEqualTo("dropped by chain X");
     }
 
-    /** It may be a rule on that very machine. */
+    /**
+     * The cause may be a firewall rule on the host that is still being diagnosed.
+     */
     @Test
     void whileOneEndLooksForTheReasonTheOthersGuessWaits() throws IOException {
         echoes = LOST;
@@ -172,9 +178,9 @@ class DiagnosticsServiceTest {
     @Test
     void packetsThatWereJustSentKnowBetterThanProbesOfBefore() throws IOException {
         tells(2, "probes", "not answered for 34 s", "wait");
-        assertThat(broken(cloud).isNull()).as("they pass again").isTrue();
+        assertThat(broken(cloud).isNull()).as("packets pass again").isTrue();
         tells(2, "filter", "TCP is dropped by chain X", "");
-        assertThat(broken(cloud).isNull()).as("pings pass, and TCP does not").isFalse();
+        assertThat(broken(cloud).isNull()).as("pings pass, but TCP does not").isFalse();
 
         running.put(fabric.address(2), edge2::tell);
         echoes = LOST;
@@ -191,7 +197,9 @@ class DiagnosticsServiceTest {
         return body.get("broken");
     }
 
-    /** Has a node name one broken link; all else it answers as ever. */
+    /**
+     * Makes a node report one broken link for path queries. The node answers all other queries as usual.
+     */
     private void tells(int node, String link, String says, String fix) {
         BiFunction<IpAddress, String, String> former = node == 1 ? edge1::tell : edge2::tell;
         running.put(
@@ -263,7 +271,7 @@ class DiagnosticsServiceTest {
         assertThat(body.at("/nodes/1/current").booleanValue()).isTrue();
         assertThat(body.at("/nodes/3/problem").textValue()).contains("does not answer");
         assertThat(body.at("/nodes/1/silent"))
-                .as("a tunnel that nobody has looked at does not carry")
+                .as("tunnels that have not been probed are not reported as healthy")
                 .hasToString("[\"node0\",\"node2\",\"node3\"]");
         assertThat(body.at("/communities"))
                 .hasToString("{\"line\":[\"node1\",\"node2\",\"node3\"]}");
@@ -298,8 +306,8 @@ class DiagnosticsServiceTest {
     @Test
     void aChangeIsFollowedToTheNodesThatItConcerns() throws IOException {
         changes.believe(fabric.view());
-        changes.heard("former", "former");
-        changes.heard("5e1f0c3a", "former");
+        changes.heard("earlier", "earlier");
+        changes.heard("5e1f0c3a", "earlier");
         fabric.regroup(1, 2);
         changes.believe(fabric.view());
         for (var node : List.of(0, 1)) {
@@ -323,10 +331,12 @@ class DiagnosticsServiceTest {
         assertThat(own.at("/sites/0/nodes").intValue()).isOne();
         var unknown = answer(cloud.answer(List.of("convergence", "77")));
         assertThat(unknown.get("status").intValue()).isEqualTo(404);
-        assertThat(unknown.at("/body/problem").textValue()).contains("5e1f0c3a, former");
+        assertThat(unknown.at("/body/problem").textValue()).contains("5e1f0c3a, earlier");
     }
 
-    /** As its guardian and its machine do. */
+    /**
+     * Records a node's plan as applied and its tunnels as healthy, as the node agent's actors would.
+     */
     private void hold(int node) {
         var plan = decide(node);
         var board = Objects.requireNonNull(boards.get(node));
@@ -351,11 +361,11 @@ class DiagnosticsServiceTest {
     void aPodAsksThePodThatAnswersProbes() throws IOException {
         var body = answer(cloud.answer(List.of("ping", "node1", "node2", "3"))).get("body");
         assertThat(JsonSchemas.violations("ping.schema.json", body.toString())).isEmpty();
-        assertThat(asked).containsExactly("null 10.244.2.254 3");
+        assertThat(echoRequests).containsExactly("null 10.244.2.254 3");
         assertThat(answer(cloud.answer(List.of("ping", "node1", "node2", "21"))).at("/status"))
                 .hasToString("400");
         assertThat(edge2.tell(fabric.address(1), "echo 10.244.1.254 3"))
-                .as("edges have nobody ask for them")
+                .as("an edge node cannot request a ping from another node")
                 .isEmpty();
     }
 
@@ -377,18 +387,18 @@ class DiagnosticsServiceTest {
                             if (frozen.contains(to)) {
                                 return new CompletableFuture<>();
                             }
-                            var asked = running.get(to);
+                            var handler = running.get(to);
                             var told =
-                                    asked == null
+                                    handler == null
                                             ? ""
-                                            : asked.apply(fabric.address(node), question);
+                                            : handler.apply(fabric.address(node), question);
                             return told.isEmpty()
-                                    ? CompletableFuture.failedStage(new TimeoutException("silent"))
+                                    ? CompletableFuture.failedStage(new TimeoutException("node is unresponsive"))
                                     : CompletableFuture.completedStage(told);
                         },
                         (source, to, count) -> {
                             echoEnds.join();
-                            asked.add(source + " " + to + " " + count);
+                            echoRequests.add(source + " " + to + " " + count);
                             return silentPods.contains(to.toString()) ? LOST : echoes;
                         },
                         name -> Optional.of(name).filter("edge5"::equals).map(_ -> "revoked"),

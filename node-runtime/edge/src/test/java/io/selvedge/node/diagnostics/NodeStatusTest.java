@@ -12,7 +12,9 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What a node answers over its socket. */
+/**
+ * Tests the status that the node agent returns on its socket.
+ */
 class NodeStatusTest {
     private final StatusRegistry board = new StatusRegistry();
     private final NodeStatus status =

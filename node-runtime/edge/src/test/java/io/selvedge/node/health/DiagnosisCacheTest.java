@@ -19,7 +19,9 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Why a peer is silent is searched at once, then seldom, and forgotten when it answers. */
+/**
+ * Tests that an unresponsive peer is diagnosed immediately and then with backoff, and that the diagnosis is discarded when the peer responds.
+ */
 class DiagnosisCacheTest {
     private static final Fault FIREWALL = new Fault(Step.FIREWALL, "chain FORWARD");
     private final DiagnosisCache reasons = new DiagnosisCache();
@@ -64,10 +66,10 @@ class DiagnosisCacheTest {
         assertThat(round(0, edge4)).containsExactly("edge4");
         reasons.found(Map.of("edge4", FIREWALL));
         assertThat(reasons.of(edge4)).isEqualTo(FIREWALL);
-        assertThat(reasons.of(silent("edge4", Kind.TUNNEL))).as("another matter").isNull();
+        assertThat(reasons.of(silent("edge4", Kind.TUNNEL))).as("a different kind of failure").isNull();
         reasons.endRound(1);
         reasons.endRound(2);
-        assertThat(reasons.of(edge4)).as("it answered in between").isNull();
+        assertThat(reasons.of(edge4)).as("the peer responded in the meantime").isNull();
     }
 
     @Test
@@ -75,9 +77,9 @@ class DiagnosisCacheTest {
         var edge4 = silent("edge4", Kind.TUNNEL);
         assertThat(reasons.isSought(edge4)).isTrue();
         round(0, edge4);
-        assertThat(reasons.isSought(edge4)).as("under way").isTrue();
+        assertThat(reasons.isSought(edge4)).as("diagnosis in progress").isTrue();
         round(DiagnosisCache.AGAIN_MILLIS, edge4);
-        assertThat(reasons.isSought(edge4)).as("in vain").isFalse();
+        assertThat(reasons.isSought(edge4)).as("diagnosis found no cause").isFalse();
 
         round(0, silent("edge5", Kind.TUNNEL));
         reasons.found(Map.of("edge5", FIREWALL));
@@ -94,7 +96,7 @@ class DiagnosisCacheTest {
                         .count();
         assertThat(searched).isBetween(hour / DiagnosisCache.AGAIN_MILLIS_MAX, 27L);
         reasons.doubt();
-        assertThat(round(hour + DiagnosisCache.AGAIN_MILLIS, edge4)).as("doubted").isNotEmpty();
+        assertThat(round(hour + DiagnosisCache.AGAIN_MILLIS, edge4)).as("after invalidation").isNotEmpty();
     }
 
     @Test

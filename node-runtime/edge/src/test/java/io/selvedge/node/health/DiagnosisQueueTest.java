@@ -30,6 +30,6 @@ class DiagnosisQueueTest {
     private void search(DiagnosisQueue.Search<String> search) throws InterruptedException {
         searches.want(true, DiagnosisQueue.NEVER, () -> search, found::add);
         searches.endRound(1);
-        Objects.requireNonNull(owned.poll(10, TimeUnit.SECONDS), "nothing came of it").run();
+        Objects.requireNonNull(owned.poll(10, TimeUnit.SECONDS), "the diagnosis did not complete in time").run();
     }
 }

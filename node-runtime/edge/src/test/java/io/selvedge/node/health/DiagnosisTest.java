@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** What sysctl(8) says of connections; a kernel that follows none says nothing. */
+/**
+ * Tests the parsing of conntrack counters from sysctl(8) output. The output is empty if the kernel has no connection tracking.
+ */
 class DiagnosisTest {
     @Test
     void aTableOfConnectionsWithoutRoomIsFull() {

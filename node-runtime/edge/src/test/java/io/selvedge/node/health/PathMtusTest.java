@@ -9,7 +9,9 @@ import io.selvedge.paths.PeerPath;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** N11: when full packets are tried, and what follows from it. */
+/**
+ * Tests when full-size packets are probed, and which faults and MTU limits result.
+ */
 class PathMtusTest {
     private static final PeerPath PATH =
             new PeerPath(

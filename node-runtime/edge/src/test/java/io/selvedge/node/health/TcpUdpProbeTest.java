@@ -16,7 +16,9 @@ class TcpUdpProbeTest {
 
     private final TcpUdpProbe connections = new TcpUdpProbe();
 
-    /** A busy machine may be late once, and whoever talks does not wait for minutes. */
+    /**
+     * One failure may only mean that the host is overloaded. The immediate retry confirms a real failure without a delay of minutes.
+     */
     @Test
     void whatWasInVainOnceIsTriedAgainAtOnce() {
         var peer = IpAddress.parse("10.244.2.254");
@@ -34,7 +36,9 @@ class TcpUdpProbeTest {
         assertThat(connections.due(peers, 55_000)).isEmpty();
     }
 
-    /** On a connector, that one peer is reached again is told soon, whoever else waits. */
+    /**
+     * A connector must notice quickly that a peer has recovered, however many other peers are due for a probe.
+     */
     @Test
     void whoDidNotAnswerIsTriedBeforeThousandsOfOthers() {
         var peers = new TreeSet<IpAddress>();

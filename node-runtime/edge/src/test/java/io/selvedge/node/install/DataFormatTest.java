@@ -11,7 +11,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** O8: a release leaves the files of a later one alone. */
+/**
+ * Tests that a release does not modify a data directory that a later release wrote.
+ */
 class DataFormatTest {
     @TempDir private Path folder;
 

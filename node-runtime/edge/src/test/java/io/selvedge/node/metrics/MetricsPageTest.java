@@ -14,7 +14,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/metrics.md} lists each family that there is, as it is, and no other. */
+/**
+ * Checks that {@code docs/metrics.md} lists exactly the metric families that the code defines, with the same types, labels and help texts.
+ */
 class MetricsPageTest {
     private static final Path PAGE = Path.of("../../docs/metrics.md");
 

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a client of HTTP hears. */
+/**
+ * Tests the HTTP responses of the metrics, readiness and liveness endpoints.
+ */
 class MetricsServerTest {
     private final StatusRegistry board = new StatusRegistry();
     private final SortedMap<String, Duration> hung = new TreeMap<>();

@@ -52,7 +52,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node with 200 tunnels tells those who scrape it (O3). */
+/**
+ * Tests the Prometheus metrics of a node with 200 tunnels.
+ */
 class NodeMetricsTest {
     private static final int TUNNELS = 200;
     private static final Instant ISSUED = Instant.parse("2026-11-22T12:00:00Z");
@@ -62,7 +64,9 @@ class NodeMetricsTest {
     private final OperationLedger ledger = new OperationLedger();
     private final ProbeCounts probes = new ProbeCounts();
 
-    /** Three packets of a node that is known, and one of a stranger. */
+    /**
+     * Fake filter counters with three dropped packets: two to the pods of a known node and one from an unknown prefix.
+     */
     private static final class Dropped implements Drops {
         @Override
         public Map<String, NftCounter> read() {
@@ -117,7 +121,7 @@ class NodeMetricsTest {
         assertThat(scraped.family(Metric.FILTER_DROPPED_BYTES_TOTAL).value("reason=\"pair\""))
                 .isEqualTo(180);
         assertThat(scraped.family(Metric.FILTER_STRANGERS_PACKETS_TOTAL).samples())
-                .as("named, where the node knows whose pods they are")
+                .as("labels use the node name where the owner of the prefix is known")
                 .containsOnly(
                         entry("from=\"node1\",to=\"node0\"", 2.0),
                         entry("from=\"10.244.9.0/24\",to=\"node1\"", 1.0));
@@ -132,7 +136,9 @@ class NodeMetricsTest {
                 .isEqualTo((double) ISSUED.minus(Duration.ofDays(1)).getEpochSecond());
     }
 
-    /** Of a node that has just started, and whose filter does not answer. */
+    /**
+     * Simulates a node that has just started and cannot read its filter counters.
+     */
     @Test
     void whatIsNotKnownHasNoSamplesAndSpoilsNothing() {
         var scraped =
@@ -153,7 +159,9 @@ class NodeMetricsTest {
                 .containsOnlyKeys("part=\"a\\\"} 1\\nb\\\\\"");
     }
 
-    /** One dead tunnel among many. */
+    /**
+     * Fills the status registry with the state of a running node that has many healthy tunnels and one tunnel that is down.
+     */
     private void live() throws IOException {
         var budget = new DataBudget(1_000, 1);
         board.leave(

@@ -13,8 +13,7 @@ import java.util.SequencedMap;
 import java.util.regex.Pattern;
 
 /**
- * Prometheus' text format 0.0.4 as strictly as its page has it, and a little more: each family has
- * its help and type, once, and all its samples follow at once.
+ * A strict parser for the Prometheus text format 0.0.4. In addition to the rules of the format, each family must have exactly one HELP line and one TYPE line, followed directly by all of its samples.
  */
 record ScrapedText(SequencedMap<String, Family> families) {
     private static final Pattern HEAD = Pattern.compile("# (HELP|TYPE) ([a-zA-Z_:][\\w:]*) (.+)");
@@ -23,7 +22,9 @@ record ScrapedText(SequencedMap<String, Family> families) {
     private static final Pattern LABEL =
             Pattern.compile("([a-zA-Z_]\\w*)=\"((?:[^\"\\\\]|\\\\[\\\\\"n])*)\"(?:,|$)");
 
-    /** A family; a histogram's samples are named without its name. */
+    /**
+     * A metric family. Samples are keyed by their labels. For a histogram, the key starts with the suffix of the sample name, such as {@code _sum}.
+     */
     record Family(String help, String type, SequencedMap<String, Double> samples) {
         double value(String labels) {
             return Objects.requireNonNull(samples.get(labels), labels);
@@ -75,11 +76,13 @@ record ScrapedText(SequencedMap<String, Family> families) {
                                 : List.of(""));
         var labels = labels(sample.group(2) == null ? "" : sample.group(2));
         assertThat(family.samples().put(end + labels, Double.valueOf(sample.group(3))))
-                .as("a series comes once: %s", line)
+                .as("duplicate series: %s", line)
                 .isNull();
     }
 
-    /** As they are written; each is one. */
+    /**
+     * Asserts that the text is a well-formed list of labels, and returns the text unchanged.
+     */
     private static String labels(String written) {
         var label = LABEL.matcher(written);
         int end = 0;

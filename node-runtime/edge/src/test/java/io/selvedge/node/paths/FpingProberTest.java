@@ -23,11 +23,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What fping(8) prints, and what becomes of it when the clock that it goes by is set. */
+/**
+ * Tests the parsing of fping(8) output, and the restart of fping when the wall clock that it uses is stepped.
+ */
 class FpingProberTest {
     private static final IpAddress PEER = IpAddress.parse("100.71.0.11");
 
-    /** Counts its starts, and says that all is well for ever. */
+    /**
+     * A fake fping script that appends one byte to a file on each start and then reports replies forever.
+     */
     private static final String FPING =
             "echo >>\"$0\"; while echo '100.71.0.11 : [7], 64 bytes, 0.51 ms'; do sleep 0.05; done";
 
@@ -51,19 +55,21 @@ class FpingProberTest {
                         () -> Instant.now().plus(off.get()));
         try {
             prober.watch(new TreeSet<>(List.of(PEER)), new TreeSet<>(List.of(PEER)));
-            await("fast, and then calmly").until(() -> Files.size(starts) == 2);
+            await("a start at the fast probe rate and a restart at the idle rate").until(() -> Files.size(starts) == 2);
 
             off.set(Duration.ofHours(hours));
             await().until(() -> Files.size(starts) == 3);
             int before = answers.get();
             await().until(() -> answers.get() > before + 10);
-            assertThat(starts).as("it stays").hasSize(3);
+            assertThat(starts).as("no further restart").hasSize(3);
         } finally {
             prober.close();
         }
     }
 
-    /** What begins as an alert ends was told seconds late: calm probes go seldom. */
+    /**
+     * Without this, a failure that starts just as the fast probing period ends would be detected seconds late, because idle probes are infrequent.
+     */
     @Test
     void whoFellSilentAtTheEndOfAnAlertIsAskedFastAgain() {
         var answersOnce =
@@ -131,7 +137,9 @@ class FpingProberTest {
                 .isNull();
     }
 
-    /** With no route, or a firewall in the way, there is but the sum at the end. */
+    /**
+     * If there is no route or a local firewall drops the probes, fping prints only the final summary.
+     */
     @Test
     void probesThatTheKernelDidNotTakeAreMissed() {
         assertThat(FpingProber.unsent("10.8.0.1 : xmt/rcv/%loss = 25/0/100%"))

@@ -25,7 +25,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** STUN, and IKE in TCP, on loopback. */
+/**
+ * Tests STUN and the TCP encapsulation of IKE over the loopback interface.
+ */
 class OutsideSocketsTest {
     private static final IpAddress HERE = IpAddress.parse("127.0.0.1");
 

@@ -11,7 +11,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 
-/** What anybody on the WAN can have this package read, for the fuzzer. */
+/**
+ * Exposes this package's parsers for unauthenticated WAN input (STUN and TCP-encapsulated IKE) to the fuzzer.
+ */
 public final class PathParsers {
     private PathParsers() {}
 
@@ -20,7 +22,9 @@ public final class PathParsers {
         StunMessage.read(input, new byte[StunMessage.ID_SIZE], IpAddress.parse("127.0.0.1"));
     }
 
-    /** Throws at the end, at the latest. */
+    /**
+     * Reads the input as a TCP-encapsulated IKE stream. Always throws, at the latest when the input ends.
+     */
     public static void stream(byte[] input) throws IOException {
         try (var socket =
                 new Socket() {

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The shell of the path logic over the drivers' twins: relay, direct, relay again (N3). */
+/**
+ * Tests the paths actor with in-memory drivers, as a peer's path changes from relayed to direct and back.
+ */
 class PathsActorTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -58,7 +60,9 @@ class PathsActorTest {
     private final List<NodeInput> told = new CopyOnWriteArrayList<>();
     private final List<IpAddress> doubted = new CopyOnWriteArrayList<>();
 
-    /** By TOS: who is told of answers. */
+    /**
+     * The listeners for probe results, keyed by the TOS value of the probes.
+     */
     private final Map<Integer, FpingProber.Listener> probers = new ConcurrentHashMap<>();
 
     private ActorRef<PathsActor.Command> actor = kit.system().deadLetters().unsafeUpcast();
@@ -173,7 +177,9 @@ class PathsActorTest {
         kit.spawn(PathsActor.create(parts, board, busy::get)).tell(new PathsActor.Keep(plan));
     }
 
-    /** Those to the connector stand as long as its tunnel does. */
+    /**
+     * Returns the routes of direct paths. Omits the routes to the connector, which exist as long as the connector's tunnel does.
+     */
     private List<String> directRoutes() {
         return routes.observe().stream()
                 .filter(key -> key.startsWith("path ") && key.contains("dev ipsec1"))
@@ -207,7 +213,9 @@ class PathsActorTest {
         ipsec.apply(Diff.between(ipsec.observe(), wanted));
     }
 
-    /** Answers are told by the test. */
+    /**
+     * A prober that sends nothing. The test delivers probe results directly to the listener.
+     */
     private final class SilentProber implements Prober {
         @Override
         public void watch(SortedSet<IpAddress> addresses, SortedSet<IpAddress> asked) {}
@@ -221,7 +229,9 @@ class PathsActorTest {
         public void close() {}
     }
 
-    /** Nobody is at home. */
+    /**
+     * An IKE prober that never gets a response.
+     */
     private static final class SilentKnocker implements IkeProber {
         @Override
         public void knock(IkeProbe door) {}

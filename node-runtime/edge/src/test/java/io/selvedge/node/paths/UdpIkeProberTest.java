@@ -22,12 +22,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Against a socket that answers as charon was seen to; charon itself answers in PromisesIT. */
+/**
+ * Tests IKE probes against a socket that replays a response captured from charon. PromisesIT covers a real charon daemon.
+ */
 class UdpIkeProberTest {
     private static final int MARKER = 4;
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
-    /** N(INVAL_MAJOR) behind the SPI, as charon 5.9.8 sends it. */
+    /**
+     * The bytes after the initiator SPI in the INVALID_MAJOR_VERSION notification that charon 5.9.8 sends.
+     */
     private static final byte[] ANSWER =
             HexFormat.of().parseHex("00000000000000002920222000000000000000240000000800000005");
 

@@ -24,7 +24,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The shell of the reconciler: each pass is made, and how it ended is told and shown. */
+/**
+ * Tests the actor that runs the reconciler. The actor must run each requested pass, send the result to the node core, and publish the result in the status registry.
+ */
 class MachineActorTest {
     private final ActorTestKit kit = ActorTestKit.create();
     private final MemoryDriver<IpResource> ip = new MemoryDriver<>("ip");

@@ -23,7 +23,9 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** The reconciler does the difference, in the order that fails closed (N9, P8). */
+/**
+ * Tests that the reconciler applies only the difference to the plan, in an order that fails closed.
+ */
 class ReconcilerTest {
     private final MemoryDriver<IpResource> ip = new MemoryDriver<>("ip");
     private final MemoryDriver<FilterResource> nft = new MemoryDriver<>("nft");

@@ -4,7 +4,9 @@ package io.selvedge.node.renewal;
 
 import java.util.Set;
 
-/** What reads a renewal, for the fuzzer. */
+/**
+ * Exposes the parser for renewal messages to the fuzzer.
+ */
 public final class RenewalParsers {
     private RenewalParsers() {}
 

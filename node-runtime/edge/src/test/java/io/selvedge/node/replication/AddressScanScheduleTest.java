@@ -22,7 +22,9 @@ class AddressScanScheduleTest {
         assertThat(looks.isDue()).isTrue();
     }
 
-    /** The kernel may be silent, or whoever listens to it. */
+    /**
+     * A periodic scan is needed because the kernel or the kernel monitor may fail to report a change.
+     */
     @Test
     void isDueNowAndThenWhoeverTells() {
         looks.isDue();

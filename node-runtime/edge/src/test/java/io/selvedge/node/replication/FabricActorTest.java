@@ -28,7 +28,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two fabric actors over real datagrams and real files (I4, P1). */
+/**
+ * Tests replication between two actors, using real UDP sockets and real files.
+ */
 class FabricActorTest {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -44,7 +46,9 @@ class FabricActorTest {
         kit.shutdownTestKit();
     }
 
-    /** An actor, what it believes, and its board. */
+    /**
+     * A running actor with its latest view and its status registry.
+     */
     private record Life(
             ActorRef<FabricActor.Command> actor,
             AtomicReference<@Nullable View> view,
@@ -85,7 +89,7 @@ class FabricActorTest {
         var connector = live(0);
         var edge = live(1);
         var stranger = new SmallFabric("127.0.84.0/24", 1);
-        var twin = spawn(stranger, 0, "stranger");
+        var twin = spawn(stranger, 0, "impostor");
         edge.actor().tell(new FabricActor.Bindable(fabric.address(1)));
         twin.actor().tell(new FabricActor.Bindable(fabric.address(0)));
         edge.actor().tell(new FabricActor.Reach(subjects(0)));

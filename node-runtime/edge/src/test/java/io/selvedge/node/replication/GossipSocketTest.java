@@ -17,7 +17,9 @@ class GossipSocketTest {
     private static final IpAddress OWN = IpAddress.parse("127.0.79.1");
     private static final Bytes HELLO = Bytes.of(new byte[] {1, 2, 3});
 
-    /** An interrupt amid a send closes the channel, as the JDK has it. */
+    /**
+     * The JDK closes a channel when a thread is interrupted while it sends on that channel.
+     */
     @Test
     void whoIsInterruptedMakesNobodyDeaf() throws IOException {
         var heard = new LinkedBlockingQueue<Bytes>();

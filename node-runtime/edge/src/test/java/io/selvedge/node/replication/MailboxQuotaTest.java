@@ -9,7 +9,9 @@ import io.selvedge.ratelimit.FloodLimits;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A flood neither fills the heap nor takes the room of others (I4). */
+/**
+ * Tests that a flood of messages can neither exhaust the heap nor use up the mailbox quota of other senders.
+ */
 class MailboxQuotaTest {
     private static final int SIZE = 1_200;
 
@@ -67,7 +69,7 @@ class MailboxQuotaTest {
     void whoIsBehindEndsConversationsBeforeItBeginsOthers() {
         var behind = new MailboxQuota<String>();
         var second = Duration.ofSeconds(1);
-        assertThat(behind.isTooLate(Duration.ofMinutes(1), () -> true)).as("few wait").isFalse();
+        assertThat(behind.isTooLate(Duration.ofMinutes(1), () -> true)).as("the backlog is short").isFalse();
         for (int i = 0; i < 20; i++) {
             behind.enter("edge" + i, 100);
         }

@@ -8,7 +8,9 @@ import io.selvedge.model.Bytes;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** What was captured on a LAN and sent again takes nobody's room. */
+/**
+ * Tests the detection of replayed LAN announcements, which must not use up a legitimate sender's quota.
+ */
 class ReplayCacheTest {
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
     private static final Bytes SAID = Bytes.ofHex("01");
@@ -20,7 +22,7 @@ class ReplayCacheTest {
         echoes.add(SAID, NOW);
 
         assertThat(echoes.hold(SAID, NOW.plusSeconds(1))).isTrue();
-        assertThat(echoes.hold(Bytes.ofHex("02"), NOW)).as("what is new").isFalse();
+        assertThat(echoes.hold(Bytes.ofHex("02"), NOW)).as("a different announcement").isFalse();
         assertThat(echoes.hold(SAID, NOW.plus(ReplayCache.LATELY))).isFalse();
     }
 }

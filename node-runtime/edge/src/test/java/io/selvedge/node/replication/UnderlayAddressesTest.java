@@ -10,7 +10,9 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class UnderlayAddressesTest {
-    /** As the kernel prints them, on a host with its bytes in this order. */
+    /**
+     * The content of {@code /proc/net/route} on a little-endian host.
+     */
     private static final List<String> ROUTES =
             List.of(
                     "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\tMTU",

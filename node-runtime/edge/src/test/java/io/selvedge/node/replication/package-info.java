@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** Tests of what the fabric actor is made of. */
+/**
+ * Tests for the replication actor and its components.
+ */
 @NullMarked
 package io.selvedge.node.replication;
 

@@ -13,7 +13,9 @@ class ClockSkewCheckTest {
     private static final Instant NOON = Instant.parse("2026-03-01T12:00:00Z");
     private static final Duration HOUR = Duration.ofHours(1);
 
-    /** By the clock that never jumps, noon is 1000. */
+    /**
+     * The monotonic clock reads 1000 ms at noon.
+     */
     private final ClockSkewCheck time = new ClockSkewCheck(hlc(NOON), 1_000);
 
     @Test
@@ -21,7 +23,7 @@ class ClockSkewCheckTest {
         assertThat(time.fault(Instant.EPOCH, 1_000))
                 .startsWith(
                         "this machine's clock said 1970-01-01T00:00:00Z when the fabric's time was 2026-03-01T12:00:00Z");
-        assertThat(time.fault(NOON.plusSeconds(60), 61_000)).as("once it is set").isNull();
+        assertThat(time.fault(NOON.plusSeconds(60), 61_000)).as("after the clock is corrected").isNull();
     }
 
     @Test
@@ -33,7 +35,9 @@ class ClockSkewCheckTest {
         assertThat(time.fault(NOON.plus(HOUR), 2_000)).isNull();
     }
 
-    /** Each other word would be a report. */
+    /**
+     * The fault text must not change, because every change would produce a new report.
+     */
     @Test
     void itSaysTheSameUntilTheClockIsSet() {
         time.told(hlc(NOON), 1_000);

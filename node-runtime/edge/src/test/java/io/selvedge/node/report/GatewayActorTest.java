@@ -35,7 +35,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a node that is believed may still not do to the journal. */
+/**
+ * Tests the limits that protect the journal from nodes that are trusted but misbehave.
+ */
 class GatewayActorTest {
     private static final Instant NOW = Instant.parse("2026-11-23T04:00:00Z");
     private static final int HELLOS = 1_000;
@@ -102,7 +104,7 @@ class GatewayActorTest {
     }
 
     /**
-     * Or all nodes would have the fabric's time wrong until it is as late as the clock once said.
+     * Otherwise, all nodes would get a wrong fabric time until real time catches up with the earlier, wrong clock reading.
      */
     @Test
     void whatAClockSaidThatWasAheadIsForgottenOnceItIsSetBack() {
@@ -129,7 +131,9 @@ class GatewayActorTest {
         return new Arrived(from, new Hello(nonce, 0), transport, done::incrementAndGet);
     }
 
-    /** The times that were told. */
+    /**
+     * A transport that records the time in each {@code Welcome} message that the gateway sends.
+     */
     private static final class Told implements Transport {
         final List<Hlc> times = new CopyOnWriteArrayList<>();
 

@@ -11,7 +11,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
-/** Transports within one process; what a predicate holds for is lost on its way. */
+/**
+ * An in-memory network of {@link Transport}s within one process. Datagrams that match a given predicate are dropped.
+ */
 public final class MemoryNetwork implements Transport.Opener {
     private final ConcurrentMap<IpAddress, BiConsumer<IpAddress, Bytes>> listening =
             new ConcurrentHashMap<>();
@@ -32,7 +34,7 @@ public final class MemoryNetwork implements Transport.Opener {
             public void send(IpAddress to, Bytes datagram) {
                 var listener = listening.get(to);
                 if (listener != null && open.get() && !lost.test(datagram)) {
-                    // One at a time, as the one thread of a socket tells them.
+                    // Deliver one datagram at a time, as a socket's single listener thread would.
                     synchronized (listener) {
                         listener.accept(own, datagram);
                     }

@@ -14,7 +14,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
-/** No unreported gap and no duplicate, whatever happens to network, process and disk (P7). */
+/**
+ * Contract tests for report delivery: no report is journaled twice, and every lost report is covered by a reported gap, despite network, process and disk failures.
+ */
 public abstract class OutboxContract {
     private static final OutboxSettings LARGE =
             new OutboxSettings(
@@ -30,7 +32,9 @@ public abstract class OutboxContract {
 
     private static final int TICKS_AN_HOUR = 36_000;
 
-    /** Where reports go; a fresh one for each world. */
+    /**
+     * Returns a new, empty destination for the reports of one simulation run.
+     */
     protected abstract ReportLedger ledger(long seed);
 
     @Property(tries = 80)
@@ -119,7 +123,9 @@ public abstract class OutboxContract {
         assertThat(world.inGaps(Gap.Why.NO_ROOM)).isBetween(100L, 399L);
     }
 
-    /** Of virtual time, a report every two seconds, and a crash every quarter of it. */
+    /**
+     * Simulates one hour of virtual time, with a report every 2 seconds and a power loss every 15 minutes.
+     */
     @Test
     void anHourWithoutTheAuthorityIsToldWhole() throws IOException {
         var world = new ReportWorld(11, OutboxSettings.DEFAULT, 1, ledger(11));
@@ -136,11 +142,13 @@ public abstract class OutboxContract {
         assertThat(world.journaled()).isZero();
         world.heal();
         world.settle();
-        assertThat(world.check()).as("in gaps").isZero();
+        assertThat(world.check()).as("reports lost in gaps").isZero();
         assertThat(world.journaled()).isEqualTo(world.made()).isEqualTo(1_800);
     }
 
-    /** Ticks with reports in between; ends early when the power does. */
+    /**
+     * Runs the given number of ticks and creates reports at random. Returns early if the power fails.
+     */
     private static void run(ReportWorld world, int ticks) throws IOException {
         try {
             world.start();

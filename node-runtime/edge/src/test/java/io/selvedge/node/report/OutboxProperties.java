@@ -2,7 +2,9 @@
 // Copyright the Selvedge authors
 package io.selvedge.node.report;
 
-/** Reports on their way to a sink that nothing happens to. */
+/**
+ * Runs the outbox contract against an in-memory sink that never fails.
+ */
 class OutboxProperties extends OutboxContract {
     @Override
     protected ReportLedger ledger(long seed) {

@@ -4,14 +4,20 @@ package io.selvedge.node.report;
 
 import java.util.List;
 
-/** A sink, and what it has journaled. */
+/**
+ * A {@link ReportSink} under test, together with read access to the entries that the sink has journaled.
+ */
 public interface ReportLedger {
     ReportSink sink();
 
-    /** Oldest first. */
+    /**
+     * Returns the journaled entries, oldest first.
+     */
     List<MemorySink.Journal> journal();
 
-    /** A sink that forgets nothing while its process lasts. */
+    /**
+     * Returns an in-memory sink that never evicts entries.
+     */
     static ReportLedger ofMemory() {
         var sink = new MemorySink(Integer.MAX_VALUE);
         return new ReportLedger() {

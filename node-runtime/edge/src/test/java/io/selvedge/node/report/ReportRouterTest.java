@@ -19,7 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Nothing of a report is read before its sender is proven. */
+/**
+ * Tests that the report router authenticates and rate-limits a sender before it delivers the sender's messages.
+ */
 class ReportRouterTest {
     private final SmallFabric fabric = new SmallFabric("127.0.86.0/24", 3, 3);
     private final List<ReportMessage> heard = new ArrayList<>();
@@ -98,7 +100,9 @@ class ReportRouterTest {
         assertThat(heard).hasSize(250);
     }
 
-    /** Nothing here is ever done with. */
+    /**
+     * The receiver in this test never completes a message, so the backlog only grows.
+     */
     @Test
     void countsWhatWaitsAndWhatFindsNoRoom() {
         for (int i = 0; i < 300; i++) {

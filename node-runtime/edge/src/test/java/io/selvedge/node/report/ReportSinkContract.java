@@ -20,11 +20,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link ReportSink} promises. */
+/**
+ * Contract tests that every {@link ReportSink} implementation must pass.
+ */
 public abstract class ReportSinkContract {
     protected abstract ReportSink sink();
 
-    /** The numbers that were journaled of the world's node, in their order. */
+    /**
+     * Returns the sequence numbers that were journaled for the test node, in journal order.
+     */
     protected abstract List<Long> journaled() throws Exception;
 
     @Test

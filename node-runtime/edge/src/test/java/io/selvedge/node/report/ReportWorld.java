@@ -36,9 +36,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node that reports, through lives and disks, over a network that loses, doubles and delays, to a
- * sink that forgets nothing; all from one seed. Reports are counted at both ends: each that was on
- * disk has to arrive once, or to lie in a gap.
+ * A deterministic simulation of one node that sends reports to a reliable sink.
+ * <p>The node can restart and lose its disk, and the network drops, duplicates and delays messages. All randomness comes from one seed. Reports are counted at both ends: each report that reached the disk must be journaled exactly once or be covered by a gap.
  */
 public final class ReportWorld {
     public static final Subject NODE = new Subject("beijing", "edge1");
@@ -63,7 +62,9 @@ public final class ReportWorld {
     private boolean diskHarmed;
     private long order;
 
-    /** A message on its way. */
+    /**
+     * A message in transit.
+     */
     private record Flight(long at, long order, Bytes message, boolean toNode)
             implements Comparable<Flight> {
         @Override
@@ -72,7 +73,9 @@ public final class ReportWorld {
         }
     }
 
-    /** What a process holds, until it dies. */
+    /**
+     * The in-memory state of one run of the node process.
+     */
     private static final class Life {
         final OutboxFile file;
         final Outbox outbox;
@@ -103,7 +106,9 @@ public final class ReportWorld {
         return made;
     }
 
-    /** Starts the process, if it does not run. */
+    /**
+     * Starts the node process unless it is already running.
+     */
     void start() throws IOException {
         if (life != null) {
             return;
@@ -118,14 +123,16 @@ public final class ReportWorld {
                                 found.lines(), found.damaged(), now(), 1_000L * ++lives, settings));
     }
 
-    /** Makes a report: two in three are decisions. */
+    /**
+     * Creates one report. Two out of three reports are decisions, and the rest are telemetry.
+     */
     void report() {
         if (life != null) {
             int number = ++made;
             var cause = Cause.of("report " + number);
             life.outbox.add(
                     switch (number % 6) {
-                        case 0, 3 -> new Report.RecordRefused("somebody", 1, cause);
+                        case 0, 3 -> new Report.RecordRefused("intruder", 1, cause);
                         case 1 -> new Report.Tunnel(PEER, Stage.RELAYED, Way.RELAY, cause);
                         default -> new Report.Started(cause);
                     },
@@ -134,7 +141,9 @@ public final class ReportWorld {
         }
     }
 
-    /** What the actor does each tick. */
+    /**
+     * Advances time by 100 ms, writes and sends pending reports as the reports actor does, and delivers the messages that are due.
+     */
     void tick() {
         millis += 100;
         if (life != null) {
@@ -144,20 +153,24 @@ public final class ReportWorld {
                 life.unwritten.forEach(number -> durable.put(number, true));
                 life.unwritten.clear();
             } catch (IOException notNow) {
-                // tried again on the next tick
+                // retried on the next tick
             }
             life.outbox.due(millis).forEach(message -> send(message, false));
         }
         deliver();
     }
 
-    /** The process dies; the disk is as it is. */
+    /**
+     * Kills the node process. The disk keeps all written data.
+     */
     void kill() {
         life = null;
         disk.restart();
     }
 
-    /** The machine dies, in the middle of whatever it did. */
+    /**
+     * Cuts the host's power. Data that was not synced may be lost.
+     */
     void losePower() {
         life = null;
         disk.losePower(random);
@@ -167,10 +180,12 @@ public final class ReportWorld {
         life = null;
         disk = new MemoryDisk();
         diskHarmed = true;
-        durable.clear(); // of what lay on it, what did not arrive is lost; a gap says so
+        durable.clear(); // undelivered reports on the old disk are lost, and a gap records that
     }
 
-    /** What was durable and then lost its bytes, wherever they were. */
+    /**
+     * Stops the node process and flips a random bit of the outbox file.
+     */
     void rot() throws IOException {
         diskHarmed = true;
         life = null;
@@ -183,17 +198,23 @@ public final class ReportWorld {
         }
     }
 
-    /** From now on the network loses nothing. */
+    /**
+     * Stops the network from dropping messages.
+     */
     void heal() {
         loss = 0;
     }
 
-    /** The wall clock jumps. */
+    /**
+     * Sets the wall clock to a random offset of up to one hour.
+     */
     void jump() {
         clockOff = random.nextLong(-3_600_000, 3_600_000);
     }
 
-    /** Lets faults rest until everything is acknowledged. */
+    /**
+     * Clears the injected power and capacity faults, and runs until all reports are acknowledged.
+     */
     void settle() throws IOException {
         disk.keepPower();
         disk.holdAtMost(Long.MAX_VALUE);
@@ -202,14 +223,14 @@ public final class ReportWorld {
         int ticks = 0;
         do {
             tick();
-            assertThat(++ticks).as("ticks until all is acknowledged").isLessThan(5_000);
+            assertThat(++ticks).as("ticks until all reports are acknowledged").isLessThan(5_000);
         } while (now.outbox.status().depth() > 0 || now.outbox.status().epoch() == 0);
     }
 
     /**
-     * P7: nothing twice, nothing missing without a gap, in order.
+     * Asserts that the journal is in order, has no duplicates, and covers every missing report with a gap.
      *
-     * @return how many reports that were on disk lie in gaps
+     * @return the number of reports that reached the disk but were not journaled
      */
     long check() {
         var seen = new HashSet<Integer>();
@@ -221,7 +242,8 @@ public final class ReportWorld {
             assertThat(journaled).isInstanceOf(MemorySink.Entry.class);
             var entry = (MemorySink.Entry) journaled;
             assertThat(entry.number()).isEqualTo(entry.epoch() > epoch ? 1 : number + 1);
-            if (!diskHarmed || entry.epoch() == epoch) { // the disk holds the clock, too
+            if (!diskHarmed || entry.epoch() == epoch) { // the logical clock is also stored on the
+                                                         // disk
                 assertThat(entry.what().hlc()).isGreaterThan(last);
             }
             epoch = entry.epoch();
@@ -234,20 +256,25 @@ public final class ReportWorld {
             }
         }
         long missing = durable.keySet().stream().filter(each -> !seen.contains(each)).count();
-        if (inGaps(Gap.Why.DISK) == 0) { // or nobody knows how many the disk lost
+        if (inGaps(Gap.Why.DISK) == 0) { // after a disk failure, the number of lost reports is
+                                         // unknown
             assertThat(missing)
-                    .as("durable, and neither journaled nor in a gap")
+                    .as("reports that reached the disk but were not journaled")
                     .isLessThanOrEqualTo(gaps);
         }
         return missing;
     }
 
-    /** The reports that were on a disk that stands, and were journaled. */
+    /**
+     * Returns the number of journal entries.
+     */
     long journaled() {
         return ledger.journal().size();
     }
 
-    /** The reports of gaps that were journaled, by why. */
+    /**
+     * Returns the number of reports that the journaled gaps with the given reason cover.
+     */
     long inGaps(Gap.Why why) {
         return ledger.journal().stream()
                 .map(each -> ((MemorySink.Entry) each).what().report())

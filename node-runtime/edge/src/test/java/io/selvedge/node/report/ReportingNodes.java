@@ -23,7 +23,9 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes of a small fabric that report to its connector, which is the first of them. */
+/**
+ * Starts reports actors for the nodes of a {@link SmallFabric}. All nodes report to the connector, which is node 0.
+ */
 public final class ReportingNodes implements AutoCloseable {
     private static final OutboxSettings SETTINGS =
             new OutboxSettings(
@@ -45,7 +47,9 @@ public final class ReportingNodes implements AutoCloseable {
         this.network = network;
     }
 
-    /** An actor and what it is fed by. */
+    /**
+     * A running reports actor with its input queue, its status registry, and the inputs that the actor has sent to the node core.
+     */
     public record Life(
             ActorRef<ReportsActor.Command> actor,
             ReportQueue intake,
@@ -70,7 +74,9 @@ public final class ReportingNodes implements AutoCloseable {
         return live(node, disk, signer, sink, new ReportQueue(INTAKE_MAX));
     }
 
-    /** With what an earlier life had yet to take. */
+    /**
+     * Starts a reports actor with an existing queue, which may contain reports that an earlier actor did not process.
+     */
     public Life live(
             int node,
             MemoryDisk disk,
@@ -104,7 +110,9 @@ public final class ReportingNodes implements AutoCloseable {
         return new Life(actor, intake, board, told);
     }
 
-    /** Ends the actor, and waits until it has. */
+    /**
+     * Stops the actor and waits until it has terminated.
+     */
     public void end(Life life) {
         kit.stop(life.actor());
     }

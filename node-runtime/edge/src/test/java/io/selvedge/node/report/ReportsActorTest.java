@@ -35,9 +35,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Edges that report to a connector, over a network in memory (P7). */
+/**
+ * Tests edge nodes that send reports to a connector over a lossy in-memory network.
+ */
 class ReportsActorTest {
-    /** An edge's share of the journal is 300 reports in 25 s. */
+    /**
+     * The timeout is long because an edge node's journal quota is 300 reports in 25 s.
+     */
     private static final Duration PATIENCE = Duration.ofSeconds(90);
 
     private final SmallFabric fabric = new SmallFabric("127.0.87.0/24", 1);
@@ -75,7 +79,8 @@ class ReportsActorTest {
         connector();
         var first = edge(disk, fabric.signer(1));
         first.report(decisions(0, 50));
-        await().atMost(PATIENCE).until(() -> first.depth() == 52); // and the start, and a new disk
+        await().atMost(PATIENCE).until(() -> first.depth() == 52); // plus one report for the start and one
+                                                                   // for the new disk
         nodes.end(first);
         var second = edge(disk, fabric.signer(1));
         cut.set(false);
@@ -113,7 +118,9 @@ class ReportsActorTest {
         assertThat(edge.board().reports().failure()).isNull();
     }
 
-    /** Whole frames, as a checksum sees them, that no outbox writes. */
+    /**
+     * Returns invalid outbox file contents, including frames that have a valid checksum but that no outbox would write.
+     */
     static Stream<byte[]> garbage() {
         var head = new OutboxLine.Head(1, 7, new Hlc(1, 0));
         var far = new TimestampedReport(Instant.EPOCH, new Hlc(1, 1), decision(1));
@@ -137,8 +144,8 @@ class ReportsActorTest {
         var edge = edge(disk, fabric.signer(1));
         edge.report(decisions(0, 5));
         await().atMost(PATIENCE).until(() -> count() == 5 && edge.isEmpty());
-        assertThat(disk.read(OutboxFile.ASIDE)).as("kept as it was").isEqualTo(content);
-        await("it is told")
+        assertThat(disk.read(OutboxFile.ASIDE)).as("the corrupt file is preserved unchanged").isEqualTo(content);
+        await("the fault is reported")
                 .atMost(PATIENCE)
                 .until(() ->
                         journaled().stream()
@@ -148,7 +155,7 @@ class ReportsActorTest {
                                                 && !mended));
         assertThat(journaled())
                 .filteredOn(Report.Gap.class::isInstance)
-                .as("at most that something may be missing")
+                .as("gaps only indicate that a report may be missing")
                 .allMatch(gap -> gap.numbers() == 1);
     }
 
@@ -192,7 +199,7 @@ class ReportsActorTest {
         edge.report(decisions(0, 5));
         var heard = new AtomicBoolean();
         try (var stranger = network.open(fabric.address(0), (_, _) -> heard.set(true))) {
-            await("the edge listens").atMost(PATIENCE).untilTrue(heard);
+            await("the edge sends its first message").atMost(PATIENCE).untilTrue(heard);
             var key = fabric.signer(1).key();
             var welcome = new ReportMessage.Welcome(key, 1_000, 9, 0, false, Hlc.ZERO);
             var body = ReportMessageCodec.encode(welcome);
@@ -222,7 +229,9 @@ class ReportsActorTest {
         return nodes.live(1, edgesDisk, signer, null);
     }
 
-    /** The decisions of a test that were journaled. */
+    /**
+     * Returns how many of the reports that the test created have been journaled.
+     */
     private long count() {
         Predicate<Report> made =
                 report -> report instanceof Report.Started(var why) && why.rule().startsWith("no ");

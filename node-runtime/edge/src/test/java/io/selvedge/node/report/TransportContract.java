@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link Transport} does while nothing is lost. */
+/**
+ * Contract tests that every {@link Transport} must pass on a network without packet loss.
+ */
 abstract class TransportContract {
     private static final Duration PATIENCE = Duration.ofSeconds(20);
     private static final IpAddress A = IpAddress.parse("127.0.86.1");

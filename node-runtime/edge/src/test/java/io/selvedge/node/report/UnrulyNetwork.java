@@ -9,7 +9,9 @@ import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Loses, doubles and overtakes datagrams; which, a seed says. Thread-safe. */
+/**
+ * An in-memory network that drops, duplicates and reorders datagrams pseudo-randomly, based on a seed. Thread-safe.
+ */
 public final class UnrulyNetwork implements Transport.Opener {
     private final MemoryNetwork network = new MemoryNetwork(_ -> is(8));
     private final SplittableRandom random;
@@ -18,7 +20,9 @@ public final class UnrulyNetwork implements Transport.Opener {
         this.random = new SplittableRandom(seed);
     }
 
-    /** One time in so many. */
+    /**
+     * Returns true with a probability of 1 in {@code n}.
+     */
     private synchronized boolean is(int one) {
         return random.nextInt(one) == 0;
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Copyright the Selvedge authors
-/** Tests of the outbox's shells: on disks that fail, over networks that lose. */
+/**
+ * Tests for the storage and delivery of outbox reports, with failing disks and lossy networks.
+ */
 @NullMarked
 package io.selvedge.node.report;
 

@@ -13,7 +13,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The settings of a node: defaults, and what is said when they are wrong. */
+/**
+ * Tests the default node settings and the error messages for invalid settings.
+ */
 class NodeSettingsTest {
     private static final String LEAST =
             "selvedge.node { name = edge1, data-dir = /d, enrolment = /e }\n";

@@ -12,7 +12,9 @@ import io.selvedge.paths.PeerHealth;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** When what the authority says had its effect, as a node's own parts tell it. */
+/**
+ * Tests the history of the times at which a node applied the authority's changes and became healthy with them.
+ */
 class ApplyHistoryTest {
     private final SmallFabric fabric = new SmallFabric("127.0.89.0/24", 3);
     private final ApplyHistory arrivals = new ApplyHistory();
@@ -29,7 +31,7 @@ class ApplyHistoryTest {
         var told = GrantDigest.told(fabric.view(), SmallFabric.subject(1));
         assertThat(arrivals.latest()).hasSize(2).endsWith(new Arrival(told, true, 3, 4L));
         assertThat(arrivals.latest().getFirst().fresh())
-                .as("nobody knows how long it held what it began with")
+                .as("the apply time of the initial state is unknown")
                 .isFalse();
     }
 
@@ -43,7 +45,9 @@ class ApplyHistoryTest {
         assertThat(arrivals.latest().getLast().heldAt()).isEqualTo(ApplyHistory.KEPT + 2);
     }
 
-    /** What is decided and not done, or done and not seen to carry, has not arrived. */
+    /**
+     * A change is complete only after it has been applied and all tunnels are healthy.
+     */
     @Test
     void theBoardNotesWhatTheMachineHoldsAndThenWhatCarries() {
         var board = new StatusRegistry();

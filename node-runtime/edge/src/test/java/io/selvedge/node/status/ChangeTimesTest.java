@@ -12,7 +12,9 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** How long news take: times are in seconds. */
+/**
+ * Tests the latency histograms for applying updates. Expected times are in seconds.
+ */
 class ChangeTimesTest {
     private static final long SECOND = 1_000_000_000;
 
@@ -24,7 +26,7 @@ class ChangeTimesTest {
         times.planned(SECOND);
         times.planned(2 * SECOND);
         times.begun();
-        times.planned(3 * SECOND); // waits for the next pass
+        times.planned(3 * SECOND); // waits for the next reconciliation
         times.held(5 * SECOND);
         assertTimes(times.toKernel(), 1, 4);
         times.begun();
@@ -57,7 +59,7 @@ class ChangeTimesTest {
         times.planned(SECOND);
         times.begun();
         carries.set(false);
-        times.looked(2 * SECOND); // the machine does not hold it yet
+        times.looked(2 * SECOND); // the plan has not been applied yet
         times.held(3 * SECOND);
         times.looked(4 * SECOND);
         assertTimes(times.toCarries(), 0, 0);
@@ -67,7 +69,9 @@ class ChangeTimesTest {
         assertTimes(times.toCarries(), 1, 4);
     }
 
-    /** A peer that is switched off for a week says nothing of a change. */
+    /**
+     * A peer that has been switched off for a week must not count towards the latency of a change.
+     */
     @Test
     void whoDidNotCarryIsNotTimed() {
         carries.set(false);
@@ -80,7 +84,9 @@ class ChangeTimesTest {
         assertTimes(times.toKernel(), 1, 2);
     }
 
-    /** The tunnels that are known may be those of the plan before. */
+    /**
+     * The tunnel health in the status registry may still belong to the previous plan.
+     */
     @Test
     void theBoardWaitsForTheTunnelsOfTheLatestPlan() {
         var fabric = new SmallFabric("127.0.87.0/24", 2);
@@ -90,8 +96,8 @@ class ChangeTimesTest {
                 new StatusRegistry.Tunnels(
                         new TreeMap<>(
                                 Map.of(
-                                        "former",
-                                        new PeerHealth("former", Health.CARRIES, 1, null)))));
+                                        "previous",
+                                        new PeerHealth("previous", Health.CARRIES, 1, null)))));
         board.changes().planned(System.nanoTime());
         board.changes().begun();
         board.changes().held(System.nanoTime());

@@ -35,7 +35,9 @@ class HistogramSnapshotTest {
         assertThat(one.with(other).percentile(76)).isEqualTo(7);
     }
 
-    /** A figure would be a lie: nobody knows how much longer it took. */
+    /**
+     * Any number would be misleading, because the overflow bucket has no upper bound.
+     */
     @Test
     void whatIsBeyondAllBoundsHasNone() {
         var histogram = new Histogram();

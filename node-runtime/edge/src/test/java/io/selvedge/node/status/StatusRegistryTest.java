@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 class StatusRegistryTest {
     private static final int STRANGER = 7;
 
-    /** It has no tunnel that could be dead, and is not well for that. */
+    /**
+     * A node without a grant has no tunnel that could be down, but the node must not be reported as healthy.
+     */
     @Test
     void aMachineThatIsNoNodeAnyMoreSaysSo() {
         var fabric = new SmallFabric("127.0.89.0/24", 2);

@@ -17,7 +17,9 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.List;
 
-/** Records whose signatures cost nothing, and what verifies them. */
+/**
+ * Creates and verifies test records whose signature is only a SHA-256 hash, which is much faster than a real signature.
+ */
 final class CheapRecords {
     private static final RecordKey WRITER = new RecordKey(Bytes.of(new byte[32]));
 
@@ -27,7 +29,9 @@ final class CheapRecords {
         return record(subject, version, 500);
     }
 
-    /** Different ports give different records of one version. */
+    /**
+     * Returns a record with the given subject and version. Different ports produce conflicting records for the same version.
+     */
     static SignedRecord record(int subject, int version, int port) {
         var payload = new Payload.Endpoint(List.of(), port, "userspace", 1);
         var about = new Subject("beijing", "n" + subject);

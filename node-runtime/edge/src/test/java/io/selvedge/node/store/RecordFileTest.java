@@ -64,7 +64,7 @@ class RecordFileTest {
             int good = length / frame;
 
             assertThat(load())
-                    .as("torn after %d bytes", length)
+                    .as("truncated after %d bytes", length)
                     .isEqualTo(
                             new RecordFile.Loaded(
                                     RECORDS.subList(0, good), found(length % frame, false, false)));
@@ -100,7 +100,7 @@ class RecordFileTest {
             others.remove(at / frame);
             var rest = others.stream().map(RECORDS::get).toList();
             assertThat(load(rotten))
-                    .as("broken at %d", at)
+                    .as("corrupt at byte %d", at)
                     .isEqualTo(new RecordFile.Loaded(rest, found(0, true, false, LOG + ".broken")));
             assertThat(rotten.read(LOG + ".broken")).isEqualTo(broken);
             assertThat(load(rotten)).isEqualTo(new RecordFile.Loaded(rest, NOTHING_WRONG));

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A start with the key of the seals, and one without; {@code -Dstart.records=10000} for figures.
+ * Tests opening the record store with and without its HMAC key, and prints the time that each start takes. Use {@code -Dstart.records=10000} for meaningful timings.
  */
 class StartFromDiskTest {
     private static final int RECORDS = Integer.getInteger("start.records", 1_000);
@@ -38,14 +38,14 @@ class StartFromDiskTest {
         try (var file = RecordFile.open(folder, new SecureRandom(), verifier())) {
             file.append(records());
         }
-        start("seals");
+        start("HMACs");
         assertThat(verified).hasValue(0);
 
         FolderDisk.at(folder).delete(StoreKey.NAME);
         start("signatures");
         assertThat(verified).hasValue(RECORDS);
 
-        start("seals, all loaded before");
+        start("HMACs (warm)");
         assertThat(verified).hasValue(RECORDS);
     }
 

@@ -11,7 +11,9 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** The store on a disk that dies, fills up, fails and rots, at every moment of a few lives. */
+/**
+ * Tests the record store against power loss, a full disk, failed syncs and bit flips, injected at every step of a workload.
+ */
 class StoreCrashTest {
     private static final int CALLS = 25;
     private static final long FLOOR = 800;
@@ -47,7 +49,7 @@ class StoreCrashTest {
                     workload.recover();
                     workload.live(5);
                 } catch (MemoryDisk.PowerCut thatIsTheTest) {
-                    // the next life finds what is left
+                    // the next run recovers from the remaining data
                 }
                 disk.losePower(random);
             }
@@ -137,7 +139,7 @@ class StoreCrashTest {
                                     loaded.found().damaged()
                                             || loaded.found().unproven()
                                             || loaded.found().tornBytes() > 0)
-                            .as("bit %d of %s is noticed", bit, name)
+                            .as("flipped bit %d of %s is detected", bit, name)
                             .isTrue();
                     if (!name.equals(StoreKey.NAME)) {
                         assertThat(loaded.records().size()).isGreaterThan(mayHold.size() - 2);
@@ -164,7 +166,7 @@ class StoreCrashTest {
                         acknowledged = upTo;
                     }
                 } catch (MemoryDisk.PowerCut thatIsTheTest) {
-                    // the next life goes on from what is left
+                    // the next run continues from the remaining data
                 }
                 disk.losePower(random);
             }

@@ -18,9 +18,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * What a node does to its records in some of its lives, drawn from a seed, and what it may expect
- * to find: all that it was told is on disk, but for the one call that was broken off, of which any
- * first part may be there.
+ * A seeded random workload of appends and drops on a record store, with a model of the contents that are valid after a crash. Every completed operation must be durable. An interrupted operation may have applied any prefix of its records.
  */
 final class StoreWorkload {
     private static final int SUBJECTS = 5;
@@ -29,7 +27,9 @@ final class StoreWorkload {
     private final SplittableRandom random;
     private final long floor;
 
-    /** What may be held, oldest first; a call that was broken off leaves more than one. */
+    /**
+     * The possible contents of the store, oldest first. An interrupted operation leaves more than one possibility.
+     */
     private List<RecordSet> possible = List.of(new RecordSet());
 
     private int failures;
@@ -40,7 +40,9 @@ final class StoreWorkload {
         this.floor = floor;
     }
 
-    /** The calls so far that failed and left the file in use. */
+    /**
+     * Returns the number of operations so far that threw an {@code IOException} while the store stayed open.
+     */
     int failures() {
         return failures;
     }
@@ -49,7 +51,9 @@ final class StoreWorkload {
         return RecordFile.open(disk, new SplittableRandom(1), CheapRecords::isSigned, floor);
     }
 
-    /** Opens the file, does some calls, and closes it. */
+    /**
+     * Opens the store, performs the given number of random operations, and closes the store.
+     */
     void live(int calls) throws IOException {
         try (var file = open()) {
             for (int call = 0; call < calls; call++) {
@@ -63,7 +67,9 @@ final class StoreWorkload {
         }
     }
 
-    /** Opens the file, and finds what may be there; from then on that is what is held. */
+    /**
+     * Opens the store and asserts that its content is one of the possible contents. That content becomes the only possibility.
+     */
     void recover() throws IOException {
         try (var file = open()) {
             var held = held(file);
@@ -113,7 +119,9 @@ final class StoreWorkload {
         void run() throws IOException;
     }
 
-    /** Before the call ends, any of the steps may be what a crash leaves; after, the last. */
+    /**
+     * Runs an operation and updates the possible contents: any of the steps if the operation fails or crashes, and only the last step if the operation succeeds.
+     */
     private void during(List<RecordSet> steps, Call call) {
         possible = steps;
         try {
@@ -125,7 +133,9 @@ final class StoreWorkload {
         }
     }
 
-    /** The hashes of what may be held. */
+    /**
+     * Returns the hashes of all records that the store may contain.
+     */
     Set<Bytes> mayHold() {
         var hashes = new HashSet<Bytes>();
         possible.forEach(set -> set.records().forEach(record -> hashes.add(record.hash())));

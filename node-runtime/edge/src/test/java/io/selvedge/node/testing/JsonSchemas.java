@@ -8,15 +8,19 @@ import com.networknt.schema.SpecVersion;
 import com.networknt.schema.ValidationMessage;
 import java.util.List;
 
-/** The JSON schemas that ship, as judges of documents. */
+/**
+ * Validates JSON documents against the schemas that ship with Selvedge.
+ */
 public final class JsonSchemas {
     private JsonSchemas() {}
 
-    /** What is wrong with the document; empty when it is as the schema says. */
+    /**
+     * Returns the document's schema violations, or an empty list if the document is valid.
+     */
     public static List<String> violations(String schema, String document) {
         var stream = JsonSchemas.class.getResourceAsStream("/io/selvedge/schema/" + schema);
         if (stream == null) {
-            throw new AssertionError("no schema " + schema);
+            throw new AssertionError("schema not found: " + schema);
         }
         return JsonSchemaFactory.getInstance(SpecVersion.VersionFlag.V202012)
                 .getSchema(stream)

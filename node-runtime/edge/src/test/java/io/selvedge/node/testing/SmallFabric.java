@@ -30,8 +30,7 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * A fabric of one connector (node 0) and edges in one Community, on one site, signed for real.
- * Fabric addresses are of loopback, so that datagrams between them travel.
+ * A test fixture with one connector (node 0) and several edge nodes that share one Community and one site. The records have real signatures. Fabric addresses are loopback addresses, so that the nodes can exchange real datagrams.
  */
 public final class SmallFabric {
     public static final HostConfig DEFAULTS =
@@ -59,15 +58,17 @@ public final class SmallFabric {
     private long sequence;
 
     /**
-     * Signs all records of the fabric.
+     * Creates and signs all records of the fabric.
      *
-     * @param prefix of the fabric addresses, below 127.0.0.0/8, different in each test
+     * @param prefix the prefix of the fabric addresses; use a different subnet of 127.0.0.0/8 in each test
      */
     public SmallFabric(String prefix, int edges) {
         this(prefix, edges, 0);
     }
 
-    /** The same, with another connector in place of one of the edges. */
+    /**
+     * Creates a fabric in which the node with index {@code connector} is a second connector instead of an edge node.
+     */
     public SmallFabric(String prefix, int edges, int connector) {
         this.connector = connector;
         this.prefix = Cidr.parse(prefix);
@@ -94,7 +95,9 @@ public final class SmallFabric {
         }
     }
 
-    /** Has the authority say, anew or for the first time, who is in the Community. */
+    /**
+     * Publishes a new version of the Community record, signed by the authority, with the given edge nodes as members.
+     */
     public void regroup(int... edges) {
         records.removeIf(record -> record.scope() instanceof Scope.OfCommunity);
         var members = new TreeSet<Subject>();
@@ -119,7 +122,9 @@ public final class SmallFabric {
         return List.copyOf(records);
     }
 
-    /** Settings and grants, as an enrolment has them; no Community, no endpoints. */
+    /**
+     * Returns the records that a node receives at enrollment: the fabric settings and the grants, without Communities or endpoints.
+     */
     public List<SignedRecord> enrolmentRecords() {
         return records.subList(0, 1 + keys.size());
     }

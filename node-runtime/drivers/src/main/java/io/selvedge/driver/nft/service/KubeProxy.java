@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the rules of a kube-proxy, which stay when it is gone. */
+/**
+ * Detects kube-proxy rules on the host. The rules remain even after kube-proxy has been removed.
+ */
 final class KubeProxy {
     private static final List<Integer> FAMILIES = List.of(2, 10);
     private static final Path LEGACY = Path.of("/proc/thread-self/net/ip_tables_names");
@@ -19,12 +21,14 @@ final class KubeProxy {
 
     private KubeProxy() {}
 
-    /** Null where there are none. */
+    /**
+     * Returns a warning that describes the kube-proxy rules on this host, or null if there are none.
+     */
     static @Nullable String find(Netlink netlink, Commands commands) throws IOException {
         var where = where(netlink, commands);
         return where == null
                 ? null
-                : "a kube-proxy has rules here (%s). Selvedge answers first; that one gets what Selvedge would refuse, and may lose it. Take it off this node and run 'kube-proxy --cleanup', or set selvedge.node.services.enabled = off"
+                : ("found kube-proxy rules on this node (%s). Selvedge's rules take" + " precedence, but kube-proxy receives the connections that Selvedge" + " would reject and may drop them. Remove kube-proxy from this node" + " and run 'kube-proxy --cleanup', or set" + " selvedge.node.services.enabled = off")
                         .formatted(where);
     }
 
@@ -37,7 +41,8 @@ final class KubeProxy {
                 return "iptables, chain " + CHAIN;
             }
         }
-        // Asking for a table that is not there would make it.
+        // Check first that the nat table exists, because querying a missing legacy table creates
+        // it.
         boolean legacy =
                 Files.isReadable(LEGACY)
                         && Files.readAllLines(LEGACY).contains("nat")

@@ -24,9 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table {@code inet selvedge-services}. A change is one transaction of the elements that
- * differ, whatever else the table holds; rules are written only for a number of backends, or an
- * affinity, that none had so far.
+ * A {@link ServiceTable} implemented by the nftables table {@code inet selvedge-services}.
+ * <p>An update is one transaction that contains only the changed set elements, regardless of the size of the table. The rules are rewritten only when a backend count or session affinity timeout is used for the first time.
  */
 public final class NftServiceTable implements ServiceTable {
     public static final String NAME = "selvedge-services";
@@ -40,18 +39,26 @@ public final class NftServiceTable implements ServiceTable {
     private final SetElements sets;
     private final ServiceFingerprint seal;
 
-    /** How many frontends have each number of backends, and each affinity. */
+    /**
+     * The number of frontends for each backend count. The next field has the same for each session affinity timeout.
+     */
     private final SortedMap<Integer, Integer> counts = new TreeMap<>();
 
     private final SortedMap<Integer, Integer> affinities = new TreeMap<>();
 
-    /** Null while changes cannot be made without a look. */
+    /**
+     * The installed rules, or null if a full synchronization is required before the next incremental change.
+     */
     private @Nullable ServiceRules rules;
 
-    /** Of nftables, if nobody else has changed anything. */
+    /**
+     * The nftables generation number that is expected if no other program has made a change.
+     */
     private int generation;
 
-    /** In the network namespace of the caller, where the commands run, too. */
+    /**
+     * Creates a Service table for the network namespace of the calling thread. The commands must run in the same namespace.
+     */
     public NftServiceTable(Commands commands, Path stateFolder) throws IOException {
         this.commands = commands;
         this.netlink = new Netlink(0);
@@ -59,7 +66,9 @@ public final class NftServiceTable implements ServiceTable {
         this.seal = new ServiceFingerprint(stateFolder);
     }
 
-    /** The sender that the kernel names in its news of this one's changes. */
+    /**
+     * Returns the netlink port ID that the kernel reports as the sender of this object's changes.
+     */
     public int port() {
         return netlink.port();
     }
@@ -80,7 +89,8 @@ public final class NftServiceTable implements ServiceTable {
         all.forEach(difference::want);
         var needed = needed(ground);
         boolean ruled = standing != null && standing.serve(needed);
-        // A table that is new refuses nobody before it knows all.
+        // For a new table, write the rules after the elements, so that no connection is rejected
+        // while the table is incomplete.
         if (!ruled && listing != null) {
             write(standing == null ? needed : both(standing, needed));
         }
@@ -97,7 +107,7 @@ public final class NftServiceTable implements ServiceTable {
     public int change(List<Frontend> before, List<Frontend> after) throws IOException {
         var standing = rules;
         if (standing == null) {
-            throw new IOException("two services have one port, or the table was not looked at");
+            throw new IOException("cannot update the service table incrementally: two services use the" + " same port, or the table has not been synchronized");
         }
         rules = null;
         var former = needed(standing.ground());
@@ -158,7 +168,9 @@ public final class NftServiceTable implements ServiceTable {
         netlink.close();
     }
 
-    /** What the kernel has against what is wanted. */
+    /**
+     * Computes the difference between the set elements in the kernel and the desired set elements.
+     */
     private final class Difference {
         private final Set<ServiceElement> surplus = new HashSet<>();
         private final Set<ServiceElement> keys = new HashSet<>();
@@ -226,7 +238,9 @@ public final class NftServiceTable implements ServiceTable {
                 ground, new TreeSet<>(counts.keySet()), new TreeSet<>(affinities.keySet()));
     }
 
-    /** What stands is served until what follows it is there. */
+    /**
+     * Returns rules that support both the current and the new frontends, so that the current frontends work until their elements are replaced.
+     */
     private static ServiceRules both(ServiceRules standing, ServiceRules needed) {
         var counts = new TreeSet<>(standing.counts());
         counts.addAll(needed.counts());
@@ -235,7 +249,9 @@ public final class NftServiceTable implements ServiceTable {
         return new ServiceRules(needed.ground(), counts, affinities);
     }
 
-    /** Whether it holds nothing that writing the rules anew would leave there. */
+    /**
+     * Returns whether the table contains only chains and sets that Selvedge defines, so that rewriting the rules leaves nothing foreign behind.
+     */
     private static boolean isOurs(String listing, ServiceBaseConfig ground) {
         var names =
                 new HashSet<>(
@@ -247,7 +263,9 @@ public final class NftServiceTable implements ServiceTable {
         return OBJECT.matcher(listing).results().allMatch(each -> names.contains(each.group(1)));
     }
 
-    /** Makes the sets that are missing. */
+    /**
+     * Recreates any sets that are missing from the table.
+     */
     private void repair(String listing) throws IOException {
         if (Stream.of(ServiceSet.values())
                 .anyMatch(set ->
@@ -257,7 +275,9 @@ public final class NftServiceTable implements ServiceTable {
         }
     }
 
-    /** Where a set or a hook is of another kind than ours, the next try begins from nothing. */
+    /**
+     * Writes the rules. If an existing set or chain has an incompatible type, the table is deleted so that the next attempt starts from scratch.
+     */
     private void write(ServiceRules wanted) throws IOException {
         try {
             nft(wanted.script());
@@ -276,7 +296,9 @@ public final class NftServiceTable implements ServiceTable {
         generation++;
     }
 
-    /** Without elements; null when there is no such table. */
+    /**
+     * Lists the table without its elements, or returns null if the table does not exist.
+     */
     private @Nullable String listing() throws IOException {
         var command = List.of("nft", "--terse", "--stateless", "list", "table", "inet", NAME);
         var output = commands.attempt(Map.of(), "", command);

@@ -10,19 +10,18 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * An element of one of the table's sets, in the bytes that the kernel has: each field of a
- * concatenation fills whole words.
- *
- * @param data empty in a set that is no map
+ * An element of a set or map in the Service table, in the kernel's binary encoding. Each field of a concatenation is padded to whole 32-bit words.
+ * @param data the value of a map entry; empty for an element of a plain set
  */
 record ServiceElement(ServiceSet set, boolean v6, Bytes key, Bytes data) {
     /**
-     * The backends of a frontend that has n are drawn from n times this on; so one rule serves all
-     * that have n.
+     * The size of the index range reserved for each backend count. The backends of a frontend with n backends are numbered from n times this value, so one rule serves all frontends with n backends.
      */
     static final int DRAWS = 10_000;
 
-    /** Gives those of a frontend. */
+    /**
+     * Passes all set elements of a frontend to a consumer.
+     */
     static void of(Frontend frontend, Consumer<ServiceElement> taker) {
         var entry = frontend.entry();
         boolean v6 = entry.address().isV6();
@@ -30,7 +29,7 @@ record ServiceElement(ServiceSet set, boolean v6, Bytes key, Bytes data) {
             taker.accept(
                     new ServiceElement(
                             ServiceSet.LOCAL_PORTS, v6, bytes(port(fields(), entry)), Bytes.EMPTY));
-            return; // They share their backends with peers.
+            return; // External clients use the same backend elements as peers.
         }
         if (entry.kind() == Frontend.Kind.NODE_PORT) {
             taker.accept(
@@ -71,12 +70,16 @@ record ServiceElement(ServiceSet set, boolean v6, Bytes key, Bytes data) {
         }
     }
 
-    /** How many of its backends are drawn from. */
+    /**
+     * Returns the number of a frontend's backends that receive connections, which is at most {@link #DRAWS}.
+     */
     static int count(Frontend frontend) {
         return Math.min(frontend.backends().size(), DRAWS);
     }
 
-    /** What no other of its set may have. */
+    /**
+     * Returns this element without its map value, for detecting duplicate keys within a set.
+     */
     ServiceElement keyAlone() {
         return new ServiceElement(set, v6, key, Bytes.EMPTY);
     }
@@ -85,7 +88,9 @@ record ServiceElement(ServiceSet set, boolean v6, Bytes key, Bytes data) {
         return port(address(entry), entry);
     }
 
-    /** A NodePort is at no address, or at the highest. */
+    /**
+     * Encodes the address of a frontend. NodePorts use a placeholder address: all zeros, or all ones for the variant with node-local backends only.
+     */
     private static ByteBuffer address(Frontend.Entry entry) {
         var address = entry.address().bytes().toArray();
         switch (entry.kind()) {

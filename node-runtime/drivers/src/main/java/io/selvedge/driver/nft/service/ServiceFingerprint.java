@@ -18,9 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers which rules were made, and what nft(8) listed just after: each version prints them in
- * its own way, so a listing is compared with itself. Without a seal the rules are written once
- * more, which costs no connection.
+ * Records which Service rules were written and how nft(8) listed them afterwards, to detect later changes.
+ * <p>Each nft version prints rules differently, so a listing is compared with an earlier listing rather than with the source script. If the fingerprint is missing, the rules are written once more, which interrupts no connections.
  */
 final class ServiceFingerprint {
     private static final Logger LOG = LoggerFactory.getLogger(ServiceFingerprint.class);
@@ -38,13 +37,12 @@ final class ServiceFingerprint {
         try {
             AtomicFile.write(file, text);
         } catch (IOException full) {
-            LOG.debug("the next start writes the rules again", full);
+            LOG.debug("failed to save the fingerprint of the service rules; they will be" + " rewritten at the next start", full);
         }
     }
 
     /**
-     * The rules that stand; null when they are not as they were made, or by this version, or on
-     * this ground.
+     * Returns the installed rules, or null if they have been modified, were written by a different release, or use a different base configuration.
      */
     @Nullable ServiceRules standing(ServiceBaseConfig ground, String listing) throws IOException {
         var sealed =
@@ -60,7 +58,7 @@ final class ServiceFingerprint {
     }
 
     private static String text(ServiceRules rules, String listing) {
-        // Some versions count elements in a comment.
+        // Strip comments, because some nft versions print the element count in a comment.
         return rules.counts()
                 + "\n"
                 + rules.affinities()

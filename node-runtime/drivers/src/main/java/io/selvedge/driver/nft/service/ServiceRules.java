@@ -17,12 +17,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The chains of the table, as text for nft(8). No chain is a service's, no map gives a verdict, and
- * no mark is written: the kernel checks nothing anew when elements change, and nobody's marks are
- * disturbed.
- *
- * @param counts of backends that frontends may have; each has a rule, which misses all others
- * @param affinities the seconds that frontends may have
+ * Renders the chains of the Service table as nft(8) text.
+ * <p>There are no per-Service chains and no verdict maps, so the kernel does not revalidate the rules when elements change. No packet marks are set, so the marks of other programs are unaffected.
+ * @param counts the supported numbers of backends per frontend; each has a rule that matches only frontends with that number
+ * @param affinities the supported session affinity timeouts, in seconds
  */
 record ServiceRules(
         ServiceBaseConfig ground, SortedSet<Integer> counts, SortedSet<Integer> affinities) {
@@ -30,7 +28,9 @@ record ServiceRules(
     private static final String PORT = "meta l4proto . th dport";
     private static final String ORIGINAL_PORT = "meta l4proto . ct original proto-dst";
 
-    /** So few are always there: most changes then touch no rule. */
+    /**
+     * The backend count up to which rules always exist, so that most Service changes need no rule update.
+     */
     private static final int USUAL = 6;
 
     ServiceRules {
@@ -44,7 +44,9 @@ record ServiceRules(
                 && affinities.containsAll(other.affinities);
     }
 
-    /** Makes the sets where they are missing, and leaves their elements. */
+    /**
+     * Returns a script that creates any missing sets and preserves the elements of existing sets.
+     */
     static String sets() {
         var text = new StringBuilder("table " + NftServiceTable.TABLE + " {\n");
         for (var set : ServiceSet.values()) {
@@ -56,7 +58,9 @@ record ServiceRules(
         return text + "}\n";
     }
 
-    /** The same, and puts these rules in the place of those that there are. */
+    /**
+     * Returns a script that creates any missing sets and replaces all rules in the table with these rules.
+     */
     String script() {
         var text =
                 new StringBuilder(
@@ -80,8 +84,7 @@ record ServiceRules(
     }
 
     /**
-     * Each map is asked twice: a packet may pass the rule of the new count just before a change,
-     * and that of the old just after.
+     * Adds the DNAT chains. Each backend map is looked up twice, because a packet can pass the rule for the new backend count just before an update, and the rule for the old count just after it.
      */
     private void arriving(Map<String, List<String>> chains) {
         draws(chains, "draw", "IP daddr");
@@ -119,7 +122,7 @@ record ServiceRules(
                                 "fib daddr type != local return",
                                 "iifname " + tunnels() + " jump draw"),
                         each("FAMILY " + PORT + " @node_portsN goto node_port")));
-        // Before a kube-proxy's.
+        // Run before kube-proxy's chains.
         chains.put("prerouting", List.of(hook("nat", "prerouting", -110), "jump services"));
         chains.put("output", List.of(hook("nat", "output", -110), "jump services"));
     }
@@ -141,7 +144,9 @@ record ServiceRules(
         chains.put(name, rules);
     }
 
-    /** Answers have to come back this way, and a tunnel takes only addresses of pods. */
+    /**
+     * Adds the SNAT chains. SNAT is needed because replies must return through this node, and tunnels accept only pod addresses.
+     */
     private void leaving(Map<String, List<String>> chains) {
         var client = "SHORT(IP saddr) . SHORT(ct original IP daddr) . " + ORIGINAL_PORT;
         chains.put(
@@ -168,8 +173,8 @@ record ServiceRules(
                                                         ground.tunnels().stream(),
                                                         Stream.of("lo", ground.bridge())))
                                         + " masquerade",
-                                // Only where the bridge hides packets from netfilter, as it would
-                                // the answers.
+                                // This matches only if bridged packets bypass netfilter, in which
+                                // case replies would bypass it too.
                                 "iifname %s oifname %1$s masquerade".formatted(bridge())),
                         each(
                                 TRANSPORTS
@@ -188,7 +193,9 @@ record ServiceRules(
         chains.put("input", List.of(hook("nat", "input", 90), "ct status dnat jump remember"));
     }
 
-    /** For frontends with an affinity, by its seconds. */
+    /**
+     * Returns the rules that run a statement for frontends with session affinity, for each affinity timeout.
+     */
     private List<String> sticky(String address, String port, IntFunction<String> statement) {
         var rules = new ArrayList<String>();
         for (int seconds : affinities) {
@@ -208,8 +215,7 @@ record ServiceRules(
     }
 
     /**
-     * Before the filter, which would drop in silence. SCTP heeds no other ICMP (RFC 9260, appendix
-     * C).
+     * Adds the chains that reject connections to Services without backends. They run before the packet filter, which would drop the packets without a reply. SCTP reacts only to ICMP protocol-unreachable (RFC 9260, appendix C).
      */
     private void refusing(Map<String, List<String>> chains) {
         chains.put(
@@ -223,8 +229,8 @@ record ServiceRules(
                     "refuse_" + hook,
                     lines(
                             List.of(hook("filter", hook, -10)),
-                            // A stray segment is not translated; a reset for it would end its
-                            // connection.
+                            // Drop invalid TCP segments. They are not translated, and a reset would
+                            // abort their connection.
                             each("IP daddr RANGES meta l4proto tcp ct state invalid drop"),
                             each("IP daddr RANGES goto refuse")));
         }
@@ -240,7 +246,9 @@ record ServiceRules(
                         each("FAMILY " + PORT + " @node_portsN goto refuse")));
     }
 
-    /** For each family that pods have; none of ranges where the family has none. */
+    /**
+     * Expands a rule template for each address family that has both a pod gateway and Service CIDRs.
+     */
     private List<String> each(String line) {
         var lines = new ArrayList<String>();
         for (var gateway : ground.gateways()) {

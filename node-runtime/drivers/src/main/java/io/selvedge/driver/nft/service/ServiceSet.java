@@ -6,32 +6,42 @@ import io.selvedge.plan.service.Frontend;
 import java.util.List;
 import java.util.Locale;
 
-/** The sets and maps of the table; each is there once for IPv4, and once for IPv6. */
+/**
+ * The sets and maps in the Service table. Each exists once for IPv4 and once for IPv6.
+ */
 enum ServiceSet {
     /**
-     * By frontend and draw, the backend. Each protocol has its own: nft takes no rule for a map of
-     * the kernel's whose ports are of any.
+     * Maps a TCP frontend and a random backend index to a backend. Each protocol has its own map, because nft rejects rules that use an existing map with protocol-independent ports.
      */
     TO_TCP("map", endpoints("tcp")),
     TO_UDP("map", endpoints("udp")),
     TO_SCTP("map", endpoints("sctp")),
-    /** Frontends with the seconds of their affinity. */
+    /**
+     * The frontends that have session affinity, each with its timeout in seconds.
+     */
     AFFINITY("set", "typeof IP daddr . meta l4proto . th dport . numgen random mod 1"),
     NODE_PORTS("set", "type inet_proto . inet_service"),
-    /** Those whose external traffic policy is Local. */
+    /**
+     * The NodePorts whose external traffic policy is Local.
+     */
     LOCAL_PORTS("set", "type inet_proto . inet_service"),
-    /** Frontends with each pod of this node behind them, as client and as backend. */
+    /**
+     * The combinations of a frontend and a local backend pod, used to detect a pod that connects to itself through a Service.
+     */
     HAIRPINS("set", "type ADDRESS . inet_proto . inet_service . ADDRESS . ADDRESS"),
     /**
-     * By client and frontend, the address that it went to; packets fill this and the next two.
-     * Their keys may have 16 bytes, so an address of IPv6 is there by its hash.
+     * Maps a client and a frontend to the selected backend address, for session affinity. The packet path fills this map and the next two. Keys are limited to 16 bytes, so IPv6 addresses are hashed.
      */
     CLIENTS("map", remembered("IP daddr")),
     CLIENT_PORTS("map", remembered("th dport")),
-    /** The address that it asked for. */
+    /**
+     * Maps a session affinity key to the frontend address that the client connected to.
+     */
     CLIENT_FRONTS("map", remembered("IP daddr"));
 
-    /** Those that hold what is planned. */
+    /**
+     * The sets whose elements come from the plan rather than from the packet path.
+     */
     static final List<ServiceSet> PLANNED =
             List.of(TO_TCP, TO_UDP, TO_SCTP, AFFINITY, NODE_PORTS, LOCAL_PORTS, HAIRPINS);
 

@@ -10,7 +10,9 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.function.Consumer;
 
-/** The elements of the table's sets, over netlink (linux/netfilter/nf_tables.h). */
+/**
+ * Reads and writes the set elements of the Service table over netlink (linux/netfilter/nf_tables.h).
+ */
 record SetElements(Netlink netlink) {
     static final int NFTABLES = 10 << 8;
 
@@ -30,7 +32,9 @@ record SetElements(Netlink netlink) {
     private static final int DATA = 2;
     private static final int VALUE = 1;
 
-    /** In one message. */
+    /**
+     * The maximum number of set elements in one netlink message.
+     */
     private static final int ELEMENTS_MAX = 500;
 
     private static final Comparator<ServiceElement> BY_SET =
@@ -52,8 +56,7 @@ record SetElements(Netlink netlink) {
     }
 
     /**
-     * In one transaction, which fails as a whole where one is not there to remove, or is there
-     * already.
+     * Removes and adds set elements in one transaction. The whole transaction fails if an element to remove is missing or an element to add already exists.
      */
     void write(Collection<ServiceElement> remove, Collection<ServiceElement> add)
             throws IOException {

@@ -29,9 +29,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the kernel remembers of backends that are no more: UDP flows, which would go on to them for
- * as long as they send, and the affinity of clients. Told the frontends as they are, and as they
- * were.
+ * Finds kernel state that refers to removed Service backends: session affinity entries, and UDP conntrack entries, which would otherwise send traffic to a removed backend for as long as the client continues to send.
  */
 final class StaleFlows {
     private static final int CT_GET = 1 << 8 | 1;
@@ -49,7 +47,9 @@ final class StaleFlows {
         this.ground = ground;
     }
 
-    /** Of a change: only where something was taken away, or a UDP port is new. */
+    /**
+     * Returns the cleanup for an incremental change. It covers only frontends that lost a backend, and new UDP ports.
+     */
     static StaleFlows between(
             ServiceBaseConfig ground, List<Frontend> before, List<Frontend> after) {
         var was = new StaleFlows(ground);
@@ -70,7 +70,9 @@ final class StaleFlows {
         });
     }
 
-    /** Has all end that is of no frontend. */
+    /**
+     * Extends the cleanup to entries that belong to no known frontend, for a full synchronization.
+     */
     StaleFlows ofAll() {
         whole = true;
         return this;
@@ -98,7 +100,9 @@ final class StaleFlows {
         }
     }
 
-    /** A NodePort that a former process served. */
+    /**
+     * Registers a NodePort that a previous process served, so that its remaining UDP flows are deleted.
+     */
     void had(ServiceElement nodePort) {
         var key = ByteBuffer.wrap(nodePort.key().toArray());
         if (key.get(0) == Protocol.UDP.number()) {
@@ -112,7 +116,9 @@ final class StaleFlows {
         }
     }
 
-    /** The elements that say where clients went, and must no more. */
+    /**
+     * Returns the session affinity elements that point to removed backends.
+     */
     List<ServiceElement> clients(SetElements sets) throws IOException {
         var stale = new ArrayList<ServiceElement>();
         for (boolean v6 : whole || !clients.isEmpty() ? List.of(false, true) : List.<Boolean>of()) {
@@ -158,8 +164,7 @@ final class StaleFlows {
     }
 
     /**
-     * Ends UDP flows, so that their next packet finds another backend or is refused; gives how
-     * many.
+     * Deletes stale UDP conntrack entries, so that the next packet of each flow selects another backend or is rejected. Returns the number of stale entries.
      */
     int endFlows(Netlink netlink, Commands commands) throws IOException {
         if (!whole && flows.isEmpty()) {
@@ -196,8 +201,7 @@ final class StaleFlows {
     }
 
     /**
-     * A tuple has addresses, source before destination, and a protocol with ports in the same
-     * order.
+     * Returns whether a UDP conntrack entry is stale. Each conntrack tuple contains the source and destination addresses, followed by the protocol with the ports in the same order.
      */
     private boolean isStale(NetlinkMessage original, NetlinkMessage reply, Set<IpAddress> local) {
         var to = IpAddress.of(original.get(1).attributes().getLast().bytes());

@@ -2,8 +2,7 @@
 // Copyright the Selvedge authors
 
 /**
- * The table of services. Its few rules are text for nft(8); its elements, of which there are tens
- * of thousands, go over netlink.
+ * Implements Kubernetes Service load balancing with an nftables table. The few rules are written through nft(8). The set elements, of which there can be tens of thousands, are written over netlink.
  */
 @NullMarked
 package io.selvedge.driver.nft.service;

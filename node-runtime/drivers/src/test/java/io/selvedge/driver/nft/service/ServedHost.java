@@ -18,8 +18,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * A node with the real filter: two pods on its bridge, a peer's pods behind a cable that is called
- * as a tunnel is, and a LAN. Each of them answers, and so does the node itself.
+ * A test topology for services, built around a node that runs the real nftables filter. The node has two pods on its bridge, a peer's pods on a veth that is named like a tunnel device, and a LAN. The pods, the LAN host and the node itself run echo servers.
  */
 final class ServedHost implements AutoCloseable {
     final NetworkNamespace node = NetworkNamespace.create("machine-s");
@@ -132,7 +131,7 @@ final class ServedHost implements AutoCloseable {
                                         .map(each ->
                                                 new Planned<>(
                                                         each,
-                                                        new Reason("a test wants it", List.of())))
+                                                        new Reason("required by a test", List.of())))
                                         .toList()));
     }
 

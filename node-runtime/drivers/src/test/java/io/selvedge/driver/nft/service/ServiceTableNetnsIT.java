@@ -46,7 +46,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the table of services does to real connections, behind the real filter (S1, S4). */
+/**
+ * Tests the effect of the nftables service table on real connections, with the real filter installed.
+ */
 @Tag("kernel")
 class ServiceTableNetnsIT extends ServiceTableContract {
     private static final String VIP = "10.96.0.5";
@@ -146,7 +148,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         assertThat(calls(host.peer, GATEWAY, 30080, 20))
                 .containsOnlyKeys("10.244.1.11 sees 10.244.2.10");
         assertThat(calls(host.peer, GATEWAY, 8080, 1))
-                .as("the host's network")
+                .as("a host-network endpoint")
                 .containsOnlyKeys("192.0.2.1 sees 10.244.2.10");
 
         table.change(
@@ -179,7 +181,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
             }
         }
         assertThat(calls(host.lan, "192.0.2.1", 8080, 1))
-                .as("whoever listens there")
+                .as("even though a host process listens on the port")
                 .containsOnlyKeys(REFUSED);
     }
 
@@ -206,7 +208,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
 
         assertThat(calls(host.pod, "10.96.9.9", 80, 1)).containsOnlyKeys(REFUSED);
         assertThat(host.pod.exec("nft list table ip seen"))
-                .as("only the call's")
+                .as("only the reset for the rejected connection")
                 .contains("packets 1 ");
     }
 
@@ -244,7 +246,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
             assertThat(answerers.get()).containsExactly("10.244.2.10");
             hold();
             assertThat(answerers.get())
-                    .as("what went while no process ran")
+                    .as("after a full sync removed the service, as after a restart")
                     .containsExactly(REFUSED);
         }
     }
@@ -277,7 +279,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         left.remove(left.get(left.getFirst().equals(given) ? 1 : 0));
         var fewer = sticky.apply(600);
         table.change(List.of(all), List.of(fewer));
-        assertThat(calls(host.pod, address, 80, 30).keySet()).as("another went").isEqualTo(first);
+        assertThat(calls(host.pod, address, 80, 30).keySet()).as("after a different endpoint was removed").isEqualTo(first);
         left.remove(given);
         var last = sticky.apply(1);
         table.change(List.of(fewer), List.of(last));
@@ -313,7 +315,9 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 .doesNotContainKeys(REFUSED, SILENT);
     }
 
-    /** This kernel may have no SCTP of its own. */
+    /**
+     * Sends raw packets, because the kernel may have no SCTP support.
+     */
     @Test
     void anInitOfSctpIsTranslatedOrRefusedAsSctpHeeds() throws IOException {
         hold(frontend(CLUSTER_IP, VIP, SCTP, 80, 0, "10.244.2.10"));
@@ -375,11 +379,11 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 Files.delete(state.resolve("services.seal"));
                 table.close();
                 table = open();
-                assertThat(hold(standing)).as("as after an upgrade").isEqualTo(1);
+                assertThat(hold(standing)).as("rules are rewritten, as after an upgrade").isEqualTo(1);
             }
         }
         assertThat(calls.get().keySet())
-                .as("in %d changes", changes)
+                .as("responses during %d changes", changes)
                 .allMatch(said -> said.contains(" sees "));
     }
 
@@ -404,7 +408,7 @@ class ServiceTableNetnsIT extends ServiceTableContract {
                 .containsOnlyKeys("10.244.2.10 sees 10.244.1.10", "10.244.2.11 sees 10.244.1.10");
         table.close();
         table = open();
-        assertThat(hold(till)).as("and the next process finds nothing to do").isZero();
+        assertThat(hold(till)).as("changes that a restarted process makes").isZero();
     }
 
     @Test
@@ -434,7 +438,9 @@ class ServiceTableNetnsIT extends ServiceTableContract {
         assertThat(host.node.exec("nft list table ip kube-proxy")).isEqualTo(theirs);
     }
 
-    /** How often each answer came. */
+    /**
+     * Connects the given number of times and returns how often each distinct response was received.
+     */
     private static Map<String, Long> calls(NetworkNamespace from, String to, int port, int times) {
         return from.inside(() ->
                 Stream.generate(() -> EchoServer.connect(null, to, port))
