@@ -44,9 +44,9 @@ promise() { "${@:2}" || { echo "BROKEN: $1"; broken=1; }; }
 type qemu-system-x86_64 mmdebstrap tcpdump >/dev/null ||
   apt-get install -qq -y --no-install-recommends qemu-system-x86 mmdebstrap tcpdump >/dev/null
 ./selvedge build
-./selvedge enrol root --to "$work/root" >/dev/null
-./selvedge enrol authority --fabric beijing --root "$work/root" --to "$work/authority" >/dev/null
-./selvedge enrol node --authority "$work/authority" --manifests examples/demo --to "$work/nodes" >/dev/null
+./selvedge enroll root --to "$work/root" >/dev/null
+./selvedge enroll authority --fabric beijing --root "$work/root" --to "$work/authority" >/dev/null
+./selvedge enroll node --authority "$work/authority" --manifests examples/demo --to "$work/nodes" >/dev/null
 mmdebstrap --quiet --variant=minbase --include=systemd-sysv,udev,dbus,nftables,iproute2,iputils-ping,procps \
   --include=charon-systemd,libcharon-extra-plugins,libstrongswan-standard-plugins,containerd \
   --include=linux-image-cloud-amd64 bookworm "$machine"

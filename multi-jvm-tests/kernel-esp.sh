@@ -35,7 +35,7 @@ lab cut edge1 edge2;  talk '"path":"relay"'
 lab cut cloud1;       talk '"path":"relay","relay":"cloud2"'
 lab heal cloud1; lab cut cloud2; talk '"path":"relay","relay":"cloud1"'
 lab heal cloud2; lab cut edge1 cloud1; lab cut edge2 cloud2
-until says edge1 '"held":\["cloud2"\]' && says edge2 '"held":\["cloud1"\]'; do pause; done
+until says edge1 '"active":\["cloud2"\]' && says edge2 '"active":\["cloud1"\]'; do pause; done
 talk '"path":"relay"'
 lab heal
 printf '  connectorWorkers: true\n  connectorTCPPort: 443\n' >>/opt/lab/fabric.yaml

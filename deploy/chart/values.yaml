@@ -1,7 +1,7 @@
 # Names are FabEdge's wherever it has the same; docs/chart.md answers for all its others.
 
 cluster:
-  # The fabric's name, as given to 'selvedge enrol authority'. Members of Communities are NAME.NODE.
+  # The fabric's name, as given to 'selvedge enroll authority'. Members of Communities are NAME.NODE.
   name: ""
   # The Node on which edges' tunnels end. It has the label node-role.kubernetes.io/connector, and keeps the authority:
   # another can be named only with its files, from a backup.

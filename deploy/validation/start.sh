@@ -8,7 +8,7 @@ jvm() { for pid in $(ip netns pids "selv-$name-edge1"); do ! grep -qsx java "/pr
 well_at() {
   timeout 300 perl -MIO::Socket::UNIX -e 'while (1) {
     select undef, undef, undef, 0.03; my $node = IO::Socket::UNIX->new($ARGV[0]) or next; print $node "status\n"; local $/;
-    last if <$node> =~ /"converged":true|"inSync":[a-z]+,"health":"carries"/ }
+    last if <$node> =~ /"converged":true|"inSync":[a-z]+,"health":"healthy"/ }
     open my $up, "/proc/uptime"; print <$up> =~ /^(\S+)/' "$root/nodes/edge1/data/node.sock"
 }
 age() { awk -v now="$(well_at)" -v tick="$(getconf CLK_TCK)" '{ print now - $22 / tick }' "/proc/$(jvm)/stat"; }

@@ -73,7 +73,7 @@ grep -q "failed (add).*/var/lib/selvedge/leases" $root/nodes/edge2/containerd.lo
 [[ "$(lab status)" = *"clear-text packets: 0"* ]] || fail "packets in clear"
 
 if [ -n "${IDLE-}" ]; then
-  k wait --for=condition=Carries fabrics,communities --all --timeout=10m >/dev/null
+  k wait --for=condition=Ready fabrics,communities --all --timeout=10m >/dev/null
   sleep 330 # what was too restless to be written is written within five minutes
   before=$(writes); sleep "$IDLE"
   [ "$(writes)" = "$before" ] || fail "$(($(writes) - before)) writes at rest"

@@ -116,7 +116,7 @@
     <profile>
       <!-- ./selvedge fuzz [SECONDS [DOOR]] -->
       <id>fuzz</id>
-      <properties><fuzz.seconds>60</fuzz.seconds><fuzz.door>.*</fuzz.door></properties>
+      <properties><fuzz.seconds>60</fuzz.seconds><fuzz.target>.*</fuzz.target></properties>
       <build>
         <plugins>
           <plugin>
@@ -135,7 +135,7 @@
                     <classpath/>
                     <argument>io.selvedge.fuzz.Fuzzing</argument>
                     <argument>${fuzz.seconds}</argument>
-                    <argument>${fuzz.door}</argument>
+                    <argument>${fuzz.target}</argument>
                   </arguments>
                 </configuration>
               </execution>

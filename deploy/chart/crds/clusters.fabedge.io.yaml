@@ -21,7 +21,7 @@ spec:
     subresources:
       status: {}
     selectableFields:
-    - jsonPath: .status.carries
+    - jsonPath: .status.ready
     additionalPrinterColumns:
     - name: CIDRs
       type: string
@@ -33,7 +33,7 @@ spec:
       description: Whether its addresses are nobody else's
     - name: Carries
       type: string
-      jsonPath: .status.carries
+      jsonPath: .status.ready
       description: Whether packets pass between its connectors and ours
     - name: Age
       type: date

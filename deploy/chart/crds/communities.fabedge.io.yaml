@@ -21,7 +21,7 @@ spec:
     subresources:
       status: {}
     selectableFields:
-    - jsonPath: .status.carries
+    - jsonPath: .status.ready
     additionalPrinterColumns:
     - name: Members
       type: string
@@ -29,11 +29,11 @@ spec:
       description: Who may talk to each other
     - name: Carries
       type: string
-      jsonPath: .status.carries
+      jsonPath: .status.ready
       description: Whether packets pass between all members
     - name: Carrying
       type: integer
-      jsonPath: .status.tunnels.carrying
+      jsonPath: .status.tunnels.healthy
       description: Tunnels that packets pass through now
     - name: Planned
       type: integer

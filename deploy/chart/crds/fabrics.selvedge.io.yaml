@@ -22,7 +22,7 @@ spec:
       status: {}
     selectableFields:
     - jsonPath: .spec.fabricCIDR
-    - jsonPath: .status.carries
+    - jsonPath: .status.ready
     additionalPrinterColumns:
     - name: Clusters
       type: string
@@ -34,7 +34,7 @@ spec:
       description: Where services are
     - name: Carries
       type: string
-      jsonPath: .status.carries
+      jsonPath: .status.ready
       description: Whether packets pass wherever they should
     - name: Age
       type: date

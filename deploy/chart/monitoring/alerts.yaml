@@ -2,29 +2,29 @@
 groups:
 - name: selvedge
   rules:
-  - alert: SelvedgeNodeSilent
+  - alert: SelvedgeAgentDown
     expr: up{job=~".*selvedge.*"} == 0
     for: 5m
     labels: { severity: warning }
     annotations:
       summary: "{{ $labels.instance }} does not answer"
       description: Its tunnels stand, and nothing keeps them. See 'kubectl selvedge images', or 'systemctl status selvedge'.
-  - alert: SelvedgeTunnelDead
-    expr: selvedge_tunnel_carries == 0
+  - alert: SelvedgeTunnelDown
+    expr: selvedge_tunnel_up == 0
     for: 5m
     labels: { severity: warning }
     annotations:
       summary: "pods of {{ $labels.instance }} do not reach those of {{ $labels.peer }}"
       description: "'selvedge why-not' names the first broken link, and the fix."
-  - alert: SelvedgeNodeCutOff
-    expr: selvedge_health{health="dead"} == 1
+  - alert: SelvedgeNodeIsolated
+    expr: selvedge_health{health="down"} == 1
     for: 5m
     labels: { severity: critical }
     annotations:
       summary: "no tunnel of {{ $labels.instance }} carries"
       description: See to its uplink and to UDP 500 and 4500; 'selvedge doctor' on it tells more.
-  - alert: SelvedgeCloudUnheard
-    expr: selvedge_gossip_cloud_heard == 0
+  - alert: SelvedgeCloudUnreachable
+    expr: selvedge_cloud_reachable == 0
     for: 30m
     labels: { severity: warning }
     annotations:

@@ -5,7 +5,7 @@
 {{- $wrong = append $wrong "Selvedge lives in the namespace selvedge: add --namespace selvedge --create-namespace" }}
 {{- end }}
 {{- range $name, $how := dict
-  "name" "the fabric's name, as 'selvedge enrol authority --fabric' had it"
+  "name" "the fabric's name, as 'selvedge enroll authority --fabric' had it"
   "connectorNode" "the name of the Node on which edges' tunnels are to end"
   "connectorPublicAddresses" "by which edges reach that Node, as [203.0.113.9]"
   "clusterCIDR" "where pods are, as [10.244.0.0/16]"

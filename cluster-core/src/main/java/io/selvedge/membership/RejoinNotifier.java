@@ -28,7 +28,7 @@ final class RejoinNotifier {
 
     static final Duration AGAIN = Duration.ofSeconds(30);
 
-    private static final String NAME = "summons";
+    private static final String NAME = "rejoin";
 
     private final Map<IpAddress, Long> summoned = new HashMap<>();
 

@@ -327,7 +327,7 @@ class AuditIT {
                 ? nodes.stream()
                         .filter(node ->
                                 !(node instanceof Map<?, ?> fields
-                                        && fields.get("toCarriesSeconds") instanceof Number))
+                                        && fields.get("toHealthySeconds") instanceof Number))
                         .toList()
                 : List.of("the response has no list of nodes");
     }

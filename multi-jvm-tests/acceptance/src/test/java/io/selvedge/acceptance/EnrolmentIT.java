@@ -84,9 +84,9 @@ class EnrolmentIT {
 
     @Test
     void foldersOfTheCommandAloneStartNodes() throws IOException, InterruptedException {
-        selvedge("enrol root --to root");
-        selvedge("enrol authority --fabric harbour --root root --to authority");
-        assertThat(selvedge("enrol node --authority authority --manifests intent --to enrolled"))
+        selvedge("enroll root --to root");
+        selvedge("enroll authority --fabric harbour --root root --to authority");
+        assertThat(selvedge("enroll node --authority authority --manifests intent --to enrolled"))
                 .contains("cloud1: ", "edge1: ");
         Files.move(folder.resolve("root"), folder.resolve("put-away"));
 
@@ -99,14 +99,14 @@ class EnrolmentIT {
                         assertThat(status("edge1"))
                                 .contains(
                                         "\"peer\":\"cloud1\",\"state\":\"up\"",
-                                        "\"health\":\"carries\""));
+                                        "\"health\":\"healthy\""));
 
         machinesJoinByInvitation();
 
         declare("edge2", "node-role.kubernetes.io/edge", 2);
         assertThat(
                         selvedge(
-                                "enrol node edge2 --authority authority --manifests intent"
+                                "enroll node edge2 --authority authority --manifests intent"
                                         + " --from cloud1 --to enrolled"))
                 .contains("edge2: ");
         assertThat(folder.resolve("enrolled/edge2/records")).isRegularFile();

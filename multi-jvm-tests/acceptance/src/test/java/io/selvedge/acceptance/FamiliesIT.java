@@ -175,7 +175,7 @@ class FamiliesIT {
         pings.forEach(Pinger::close);
         assertThat(Await.until(SOON, () -> isWell("edge4"))).isTrue();
         assertThat(Await.until(SOON, () -> health("edge3", "edge4").equals("degraded"))).isTrue();
-        assertThat(health("edge1", "edge2")).isEqualTo("carries");
+        assertThat(health("edge1", "edge2")).isEqualTo("healthy");
     }
 
     private static boolean isWell(String node) {

@@ -49,7 +49,7 @@ class ForeignFirewallsIT extends HostileHost {
             assertThat(
                             Await.until(
                                     SOON,
-                                    () -> !tunnel("edge4", "edge1").health().equals("carries")))
+                                    () -> !tunnel("edge4", "edge1").health().equals("healthy")))
                     .as("the peer detects the fault, although the firewall still passes" + " established flows")
                     .isTrue();
         }
@@ -106,7 +106,7 @@ class ForeignFirewallsIT extends HostileHost {
                                             faults("cloud1")
                                                     .anyMatch(it -> it.contains("chain FORWARD"))))
                     .isTrue();
-            assertThat(Await.until(SOON, () -> tunnel("edge3", "edge4").health().equals("dead")))
+            assertThat(Await.until(SOON, () -> tunnel("edge3", "edge4").health().equals("down")))
                     .isTrue();
         } finally {
             fabric.lab().healAll();
@@ -175,7 +175,7 @@ class ForeignFirewallsIT extends HostileHost {
                                                             .contains("10.99.4.2")))
                     .as("%s, %s", tunnel("edge4", "edge1"), tunnel("edge1", "edge4"))
                     .isTrue();
-            assertThat(tunnel("edge4", "edge1").health()).isEqualTo("carries");
+            assertThat(tunnel("edge4", "edge1").health()).isEqualTo("healthy");
         }
     }
 
@@ -185,7 +185,7 @@ class ForeignFirewallsIT extends HostileHost {
                                 SOON,
                                 () -> {
                                     var tunnel = tunnel(node, peer);
-                                    return tunnel.health().equals("dead")
+                                    return tunnel.health().equals("down")
                                             && tunnel.fault().contains(culprit);
                                 }))
                 .as("%s", tunnel(node, peer))

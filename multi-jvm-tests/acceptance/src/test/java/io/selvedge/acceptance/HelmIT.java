@@ -431,7 +431,7 @@ class HelmIT {
 
     private static boolean carries(Lab lab, String node) {
         var status = lab.status(node);
-        return status != null && status.health().equals("carries");
+        return status != null && status.health().equals("healthy");
     }
 
     private Pinger ping(String from, String to) {

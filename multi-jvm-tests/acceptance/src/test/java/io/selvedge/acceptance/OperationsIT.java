@@ -140,7 +140,7 @@ class OperationsIT {
                 .contains(
                         "table inet selvedge",
                         "ESTABLISHED",
-                        "selvedge_tunnel_carries",
+                        "selvedge_tunnel_up",
                         "data-dir",
                         "REDACTED");
         var secrets = new ArrayList<String>();
@@ -193,16 +193,16 @@ class OperationsIT {
                     new ArrayList<>(
                             List.of(
                                     "SelvedgeFault edge2",
-                                    "SelvedgeTunnelDead edge4",
-                                    "SelvedgeNodeCutOff edge3",
-                                    "SelvedgeCloudUnheard edge3",
+                                    "SelvedgeTunnelDown edge4",
+                                    "SelvedgeNodeIsolated edge3",
+                                    "SelvedgeCloudUnreachable edge3",
                                     "SelvedgeClearTextStopped edge1",
                                     "SelvedgeSpoofing edge1",
                                     "SelvedgeFlood cloud1"));
             var fired = new HashSet<String>();
             awaitFired(prometheus, fired, expected);
             fabric.lab().process("edge2").kill();
-            expected.add("SelvedgeNodeSilent edge2");
+            expected.add("SelvedgeAgentDown edge2");
             awaitFired(prometheus, fired, expected);
             assertThat(found("alert: (\\w+)", rules))
                     .containsExactlyInAnyOrderElementsOf(

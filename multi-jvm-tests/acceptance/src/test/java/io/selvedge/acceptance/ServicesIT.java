@@ -99,7 +99,7 @@ class ServicesIT {
         assertThat(selvedge(0, "service", "till", "--from", "edge1"))
                 .contains("goes to the nearest: those of this site")
                 .containsPattern("edge2-a +edge2 +\\S+ +chosen")
-                .containsPattern("edge3-a .* out-of-reach +its node shares no Community")
+                .containsPattern("edge3-a .* not-allowed +its node shares no Community")
                 .containsPattern("cloud1-a .* (not-nearest|far)");
         assertThat(
                         selvedge(
@@ -133,7 +133,7 @@ class ServicesIT {
         var log =
                 ForkedSelvedge.start(
                         folder.resolve("log"),
-                        "queries",
+                        "dns-log",
                         "--seconds",
                         "3",
                         "--socket",
@@ -206,7 +206,7 @@ class ServicesIT {
                 .until(() ->
                         !Objects.requireNonNull(fabric.status("edge1").tunnel("edge2"))
                                 .health()
-                                .equals("carries"));
+                                .equals("healthy"));
         long proven = System.nanoTime();
         await().atMost(SOON)
                 .until(() ->

@@ -113,7 +113,7 @@ class UplinksIT {
                             "edge1-a",
                             "ping -q -i0.002 -s1300 -w1 %s || true"
                                     .formatted(fabric.lab().podAddress("edge2-a")));
-                    return uplink("wwan0", "state").equals("spent");
+                    return uplink("wwan0", "state").equals("exhausted");
                 });
         until("no tunnel is established", () -> !associations("edge1").contains("ESTABLISHED"));
         assertThat(Long.parseLong(uplink("wwan0", "usedBytes"))).isGreaterThanOrEqualTo(BUDGET);
@@ -127,7 +127,7 @@ class UplinksIT {
                                 .contains("wwan0 is spent"));
 
         restart("edge1");
-        assertThat(uplink("wwan0", "state")).isEqualTo("spent");
+        assertThat(uplink("wwan0", "state")).isEqualTo("exhausted");
         pass("box-home");
         sh("edge1", "ip link set eth0 up; ip route add default via 192.168.1.1");
         awaitBy("eth0", WIFI);
@@ -235,7 +235,7 @@ class UplinksIT {
         until(
                 "edge1 uses the uplink " + device,
                 () ->
-                        uplink(device, "state").equals("carries")
+                        uplink(device, "state").equals("active")
                                 && associations("edge1")
                                         .lines()
                                         .filter(line -> line.contains("local  'edge1'"))

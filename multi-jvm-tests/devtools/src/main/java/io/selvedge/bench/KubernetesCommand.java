@@ -23,7 +23,7 @@ final class KubernetesCommand extends BenchmarkCommand {
     private int nodes = 1_000;
 
     @Option(
-            names = "--beside-edges",
+            names = "--with-edges",
             description =
                     "Leave the lab's four edges running on the same CPUs while the" + " cloud node starts.")
     private boolean besideEdges;

@@ -82,7 +82,7 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
                                 i -> changeNode(lab, i)));
                 figures.addAll(
                         spread(
-                                "carries",
+                                "healthy",
                                 "new Community member, until both tunnel ends are healthy",
                                 COMMUNITY_CHANGES,
                                 _ -> changeCommunity(lab)));
@@ -157,7 +157,7 @@ record LargeCluster(Path manifests, SyntheticNodes crowd, boolean besideEdges, P
         return seconds(
                 () -> setMembers(lab, "beijing.edge1, beijing.edge2, beijing.edge4"),
                 () ->
-                        ends(lab).stream().filter(end -> end.health().equals("carries")).count()
+                        ends(lab).stream().filter(end -> end.health().equals("healthy")).count()
                                 == 2);
     }
 

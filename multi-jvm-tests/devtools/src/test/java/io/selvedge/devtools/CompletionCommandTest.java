@@ -55,7 +55,7 @@ class CompletionCommandTest {
         "selvedge lab add edge5 --comm, --community",
         "selvedge history --foll, --follow",
         "selvedge status -o js, json",
-        "selvedge enrol node --auth, --authority"
+        "selvedge enroll node --auth, --authority"
     })
     void completes(String typed, String completed) throws IOException {
         var command =

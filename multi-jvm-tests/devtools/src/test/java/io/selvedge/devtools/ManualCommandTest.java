@@ -26,7 +26,7 @@ class ManualCommandTest {
         assertThat(
                         Selvedge.commandLine()
                                 .setOut(new PrintWriter(new StringWriter()))
-                                .execute("manual", "--to", folder.toString()))
+                                .execute("man", "--to", folder.toString()))
                 .isZero();
         assertThat(folder.resolve("selvedge.1"))
                 .content()

@@ -34,9 +34,9 @@ class PlainQuestionTest {
     private static final String BROKEN =
             """
             {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
-            "nodes":[{"node":"a","name":"a","health":"dead"}],\
-            "broken":{"from":"a","to":"b","link":"path","says":"so","fix":"see 'selvedge doctor', 'selvedge get a', 'selvedge apply', 'selvedge ping'"},\
-            "ways":[{"from":"a","to":"b","links":[{"link":"path","state":"broken","says":"x/a is away"}]}]}}\
+            "nodes":[{"node":"a","name":"a","health":"down"}],\
+            "broken":{"from":"a","to":"b","link":"path","message":"so","fix":"see 'selvedge doctor', 'selvedge get a', 'selvedge apply', 'selvedge ping'"},\
+            "paths":[{"from":"a","to":"b","links":[{"link":"path","state":"broken","message":"x/a is away"}]}]}}\
             """;
     private static final String REFUSED =
             """

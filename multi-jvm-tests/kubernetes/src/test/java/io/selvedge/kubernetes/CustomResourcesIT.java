@@ -226,15 +226,15 @@ class CustomResourcesIT {
                 "--type=merge",
                 "--patch",
                 """
-                { "status": { "carries": "True", "tunnels": { "planned": 3, "carrying": 2 }, "conditions": [
-                  { "type": "Carries", "status": "True", "reason": "AllCarry", "message": "",
+                { "status": { "ready": "True", "tunnels": { "planned": 3, "healthy": 2 }, "conditions": [
+                  { "type": "Ready", "status": "True", "reason": "TunnelsHealthy", "message": "",
                     "lastTransitionTime": "2026-12-20T12:00:00Z" }] } }
                 """);
 
-        kubectl("wait", "--for=condition=Carries", "community/line-1", "--timeout=10s");
+        kubectl("wait", "--for=condition=Ready", "community/line-1", "--timeout=10s");
         assertThat(kubectl("get", "comm").lines().toList().getFirst().split(" +"))
-                .containsExactly("NAME", "MEMBERS", "CARRIES", "CARRYING", "PLANNED", "AGE");
-        assertThat(kubectl("get", "communities", "--field-selector", "status.carries=True"))
+                .containsExactly("NAME", "MEMBERS", "READY", "CARRYING", "PLANNED", "AGE");
+        assertThat(kubectl("get", "communities", "--field-selector", "status.ready=True"))
                 .contains("line-1");
         apply("apiVersion: fabedge.io/v1alpha1\nkind: Community\nmetadata: { name: line-1 }\n");
         assertThat(

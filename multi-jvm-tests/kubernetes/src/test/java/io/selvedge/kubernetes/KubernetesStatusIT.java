@@ -64,8 +64,8 @@ class KubernetesStatusIT {
 
     private static final String NODE =
             """
-            {"node":"node%d","current":true,"health":"carries","carrying":2,"tunnels":2,
-            "silent":[],"wrong":[],"problem":null}
+            {"node":"node%d","current":true,"health":"ready","healthy":2,"tunnels":2,
+            "unresponsive":[],"errors":[],"problem":null}
             """;
 
     private static final String ANSWER =
@@ -119,7 +119,7 @@ class KubernetesStatusIT {
                 }
             }
         });
-        kubectl("wait", "--for=condition=Carries", "community/line-1", "--timeout=60s");
+        kubectl("wait", "--for=condition=Ready", "community/line-1", "--timeout=60s");
     }
 
     @AfterEach
@@ -138,9 +138,9 @@ class KubernetesStatusIT {
     void objectsSayHowTheyFare() throws IOException {
         assertThat(kubectl("get", "communities", "--no-headers").split(" +"))
                 .startsWith("line-1", "[\"beijing.node1\",\"beijing.node2\"]", "True", "1", "1");
-        kubectl("wait", "--for=condition=Carries", "fabric/beijing", "--timeout=60s");
+        kubectl("wait", "--for=condition=Ready", "fabric/beijing", "--timeout=60s");
         kubectl("wait", "--for=condition=Accepted", "cluster/shanghai", "--timeout=60s");
-        kubectl("wait", "--for=condition=SelvedgeCarries", "node", "--all", "--timeout=60s");
+        kubectl("wait", "--for=condition=SelvedgeReady", "node", "--all", "--timeout=60s");
         assertThat(
                         kubectl(
                                 "get",
@@ -153,8 +153,8 @@ class KubernetesStatusIT {
 
     @Test
     void whileNothingChangesNothingIsWritten() throws IOException {
-        kubectl("wait", "--for=condition=SelvedgeCarries", "node", "--all", "--timeout=60s");
-        kubectl("wait", "--for=condition=Carries", "fabric/beijing", "--timeout=60s");
+        kubectl("wait", "--for=condition=SelvedgeReady", "node", "--all", "--timeout=60s");
+        kubectl("wait", "--for=condition=Ready", "fabric/beijing", "--timeout=60s");
         long written = writes();
         int before = looks.get();
         kubectl("annotate", "--overwrite", "nodes", "--all", "note=" + before);

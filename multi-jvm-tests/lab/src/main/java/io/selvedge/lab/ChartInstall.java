@@ -25,8 +25,8 @@ public final class ChartInstall {
      */
     public static final String COMMANDS =
             """
-            selvedge enrol root --to root
-            selvedge enrol authority --fabric beijing --root root --to authority
+            selvedge enroll root --to root
+            selvedge enroll authority --fabric beijing --root root --to authority
             kubectl label node cloud1 node-role.kubernetes.io/connector=
             helm install selvedge deploy/chart --namespace selvedge --create-namespace --values values.yaml
             kubectl --namespace selvedge create secret generic authority --from-file=authority

@@ -302,7 +302,7 @@ public final class Lab {
             } else if (!status.isWell()) {
                 var open = new ArrayList<String>();
                 for (var tunnel : status.tunnels()) {
-                    if (!tunnel.health().equals("carries")) {
+                    if (!tunnel.health().equals("healthy")) {
                         open.add(
                                 "%s %s %s"
                                         .formatted(tunnel.peer(), tunnel.health(), tunnel.fault()));

@@ -103,7 +103,7 @@ final class LabMachines {
         lab.statuses()
                 .forEach((node, says) -> {
                     var tunnel = says == null ? null : says.tunnel(name);
-                    if (tunnel != null && !tunnel.health().equals("carries")) {
+                    if (tunnel != null && !tunnel.health().equals("healthy")) {
                         silence.add("from %s: %s".formatted(node, tunnel.health()));
                     } else if (node.equals(name) && (says == null || !says.isWell())) {
                         silence.add("from the new node: " + (says == null ? "no response" : says.health()));

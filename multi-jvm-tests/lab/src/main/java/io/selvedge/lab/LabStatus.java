@@ -103,7 +103,7 @@ public record LabStatus(
                     if (!tunnel.fault().isEmpty()) {
                         lines.append(
                                 "%s to %s: %s\n".formatted(name, tunnel.peer(), tunnel.fault()));
-                    } else if (tunnel.health().equals("dead")) {
+                    } else if (tunnel.health().equals("down")) {
                         lines.append(
                                 ("%s to %s: health probes are failing; diagnosis in" + " progress\n")
                                         .formatted(name, tunnel.peer()));
@@ -138,7 +138,7 @@ public record LabStatus(
         return status.tunnels().stream()
                 .map(tunnel ->
                         switch (tunnel.health()) {
-                            case "carries" -> tunnel.peer() + " " + tunnel.way();
+                            case "healthy" -> tunnel.peer() + " " + tunnel.way();
                             case "degraded" -> tunnel.peer() + " " + tunnel.way() + " (degraded)";
                             default -> tunnel.peer() + " " + tunnel.health();
                         })

@@ -72,14 +72,14 @@ public record NodeAnswer(
      * Returns whether the node's pods reach all allowed peers and its records are in sync with its neighbors.
      */
     public boolean isWell() {
-        return health.equals("carries") && inSync;
+        return health.equals("healthy") && inSync;
     }
 
     /**
      * Returns the connectors that the node currently uses, if the fabric has several. The connector that forwards the node's traffic comes first.
      */
     public List<String> connectors() {
-        return list(map(document.get("connectors")), "held").stream().map(String::valueOf).toList();
+        return list(map(document.get("connectors")), "active").stream().map(String::valueOf).toList();
     }
 
     /**
@@ -109,7 +109,7 @@ public record NodeAnswer(
                                         text(one, "path"),
                                         by(one),
                                         text(one, "health"),
-                                        text(map(one.get("fault")), "says"),
+                                        text(map(one.get("fault")), "message"),
                                         texts(one, "ikeIds"),
                                         texts(one, "childIds"),
                                         number(one, "operations", -1)))
@@ -133,7 +133,7 @@ public record NodeAnswer(
                 faults,
                 tunnels,
                 operations,
-                counts(document, "refusals"),
+                counts(document, "rejections"),
                 counts(document, "drops"),
                 document);
     }

@@ -68,7 +68,7 @@ class StatusSchemaTest {
         var member =
                 new Fabric.Member("edge1", List.of("edge"), "plant-a", "100.71.0.11", List.of());
         var fabric = new Fabric("cloud1", Labs.guarded(), new TreeMap<>(Map.of("edge1", member)));
-        var well = NODE.replace("\"health\": \"degraded\"", "\"health\": \"carries\"");
+        var well = NODE.replace("\"health\": \"degraded\"", "\"health\": \"healthy\"");
         var nodes = new LinkedHashMap<String, @Nullable NodeAnswer>();
         nodes.put("edge1", NodeAnswer.of(JSON.std.mapFrom(well)));
         assertThat(new LabStatus("lab", fabric, nodes, new TreeMap<>(), new TreeSet<>(), 0).table())

@@ -27,10 +27,10 @@ import picocli.CommandLine.Option;
  * <p>The classes loaded by this run become the class data sharing (CDS) archive of the CLI, so the run also executes common commands.
  */
 @Command(
-        name = "train-keys",
+        name = "cds-keys",
         hidden = true,
         description = "Generate the keys that 'cds-train' needs.",
-        footer = "  selvedge train-keys --folder keys")
+        footer = "  selvedge cds-keys --folder keys")
 final class CdsKeysCommand implements Callable<Integer> {
     @Option(
             names = "--folder",

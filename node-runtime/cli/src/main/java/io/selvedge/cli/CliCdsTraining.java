@@ -24,13 +24,13 @@ public final class CliCdsTraining {
     private static final String SOMETHING =
             """
             {"status":200,"body":{"at":"2026-12-31T00:00:00.5Z","from":"a","to":"b",
-             "subjects":["x/a","x/b"],"milliseconds":[1.5],"awaited":["b"],
-             "nodes":[{"node":"a","name":"a","subject":"x/a","health":"carries","roles":["edge"],
-              "since":"2026-01-01T00:00:00Z","wrong":["so"],"tunnels":1,"current":true}],
+             "subjects":["x/a","x/b"],"milliseconds":[1.5],"pending":["b"],
+             "nodes":[{"node":"a","name":"a","subject":"x/a","health":"healthy","roles":["edge"],
+              "since":"2026-01-01T00:00:00Z","errors":["so"],"tunnels":1,"current":true}],
              "tunnels":[{"low":"a","high":"b","state":"lost","ends":[{"detail":"so"}]}],
-             "entries":[{"sequence":1,"happened":"2026-01-01T00:00:00Z","says":"so",
+             "entries":[{"sequence":1,"happened":"2026-01-01T00:00:00Z","message":"so",
               "cause":{"rule":"so","records":["x"]}}],
-             "ways":[{"from":"a","to":"b","links":[{"link":"path","state":"weak","says":"so","fix":"so"}]}]}}
+             "paths":[{"from":"a","to":"b","links":[{"link":"path","state":"degraded","message":"so","fix":"so"}]}]}}
             """
                     .replace("\n", "");
 
@@ -38,11 +38,11 @@ public final class CliCdsTraining {
             List.of(
                     SOMETHING,
                     SOMETHING
-                            .replace("carries", "dead")
+                            .replace("healthy", "down")
                             .replace(
-                                    "\"awaited\":[\"b\"]",
+                                    "\"pending\":[\"b\"]",
                                     "\"broken\":{\"link\":\"route\",\"fix\":\"'selvedge doctor'\"}"),
-                    SOMETHING.replace("awaited", "problems"),
+                    SOMETHING.replace("pending", "problems"),
                     "{\"status\":404,\"body\":{\"problem\":\"so\"}}");
 
     private static final List<String> QUESTIONS =

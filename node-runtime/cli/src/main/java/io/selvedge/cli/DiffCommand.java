@@ -97,7 +97,7 @@ final class DiffCommand implements Callable<Integer> {
         for (var node : forecast.nodes()) {
             var fields = fields(node.turn());
             fields.put("name", node.name());
-            fields.put("says", node.says());
+            fields.put("message", node.says());
             fields.put("enrolled", !forecast.unenrolled().contains(node.name()));
             nodes.add(fields);
         }
@@ -128,7 +128,7 @@ final class DiffCommand implements Callable<Integer> {
      */
     static Map<String, Object> fields(Forecast.Turn turn) {
         var fields = new LinkedHashMap<String, Object>();
-        fields.put("turn", turn.toString());
+        fields.put("action", turn.toString());
         return fields;
     }
 }

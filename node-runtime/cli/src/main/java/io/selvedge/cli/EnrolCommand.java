@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
  * Implements {@code selvedge enroll}, the command group that creates the keys of a new fabric and the enrollment directories of its nodes.
  */
 @Command(
-        name = "enrol",
+        name = "enroll",
         description = {
             "Create a fabric's root key and authority, and the enrollment" + " directories of its nodes.",
             "See docs/enrolment.md for the full procedure."

@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
  * Implements {@code selvedge enroll connector}, which the connector pod of the Helm chart runs on its first start.
  */
 @Command(
-        name = "first",
+        name = "connector",
         description = {
             "Enroll this host as the first connector of its Kubernetes cluster.",
             "The connector pod runs this automatically. The command waits for the" + " Secret 'authority', saves it to the local disk and then deletes the" + " Secret."

@@ -98,7 +98,7 @@ final class GetCommand implements Callable<Integer> {
             fields.put("name", object.name());
             fields.put("file", object.file());
             fields.put("line", object.line() == 0 ? null : object.line());
-            fields.put("standing", object.standing().toString());
+            fields.put("status", object.standing().toString());
             fields.put("manifest", object.manifest());
             document.add(fields);
         }

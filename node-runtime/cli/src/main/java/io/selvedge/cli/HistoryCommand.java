@@ -159,7 +159,7 @@ final class HistoryCommand implements Callable<Integer> {
                 entry.time("happened"),
                 entry.text("reporter").isEmpty() ? "authority" : names.in(entry.text("reporter")),
                 entry.text("event"),
-                names.in(entry.text("says")),
+                names.in(entry.text("message")),
                 names.in(cause(entry.object("cause"))));
     }
 

@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
  * Implements {@code selvedge man}, which generates man pages from the help of all commands.
  */
 @Command(
-        name = "manual",
+        name = "man",
         description = "Generate a man page for each command.",
         footer = "  selvedge man --to /usr/local/share/man/man1")
 final class ManualCommand implements Callable<Integer> {

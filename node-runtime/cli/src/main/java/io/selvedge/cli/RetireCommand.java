@@ -50,7 +50,7 @@ final class RetireCommand implements Callable<Integer> {
     private Path rootKey = Path.of("");
 
     @Option(
-            names = "--even-so",
+            names = "--force",
             description = "Retire the key even if some nodes have no grant from another authority.")
     private boolean evenSo;
 

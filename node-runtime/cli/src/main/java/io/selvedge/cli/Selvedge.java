@@ -30,12 +30,12 @@ public final class Selvedge {
                     "delete",
                     "diff",
                     "doctor",
-                    "enrol",
+                    "enroll",
                     "explain",
                     "get",
                     "history",
                     "invite",
-                    "manual",
+                    "man",
                     "migrate",
                     "nodes",
                     "ping",
@@ -43,10 +43,10 @@ public final class Selvedge {
                     "revoke",
                     "service",
                     "resolve",
-                    "queries",
+                    "dns-log",
                     "status",
                     "topology",
-                    "train-keys",
+                    "cds-keys",
                     "validate",
                     "why-not");
 
@@ -95,14 +95,14 @@ public final class Selvedge {
             case "apply" -> new RolloutCommand.Apply();
             case "authority" -> new AuthorityCommand();
             case "cluster-info" -> new ClusterInfoCommand();
-            case "manual" -> new ManualCommand();
+            case "man" -> new ManualCommand();
             case "migrate" -> new MigrateCommand();
             case "completion" -> new CompletionCommand();
             case "convergence" -> new ConvergenceCommand(new AuthorityClient());
             case "delete" -> new RolloutCommand.Delete();
             case "diff" -> new DiffCommand();
             case "doctor" -> new DoctorCommand(new AuthorityClient());
-            case "enrol" -> new EnrolCommand();
+            case "enroll" -> new EnrolCommand();
             case "explain" -> new ExplainCommand(new AuthorityClient());
             case "get" -> new GetCommand();
             case "history" -> new HistoryCommand();
@@ -112,11 +112,11 @@ public final class Selvedge {
             case "plan" -> new PlanCommand();
             case "revoke" -> new RevokeCommand();
             case "resolve" -> new ResolveCommand(new AuthorityClient());
-            case "queries" -> new QueriesCommand();
+            case "dns-log" -> new QueriesCommand();
             case "service" -> new ServiceCommand(new AuthorityClient());
             case "status" -> new StatusCommand();
             case "topology" -> new TopologyCommand();
-            case "train-keys" -> new CdsKeysCommand();
+            case "cds-keys" -> new CdsKeysCommand();
             case "validate" -> new ValidateCommand();
             case "why-not" -> new WhyNotCommand(new AuthorityClient());
             default -> extension.commands().make().apply(name);

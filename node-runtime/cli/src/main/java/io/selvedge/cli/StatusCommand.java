@@ -68,7 +68,7 @@ final class StatusCommand extends PointInTimeCommand {
         var code = super.print(out);
         if (patience.goesOn(out, asked.join())) {
             out.print(
-                    latecomers(asked.join().texts("awaited"), withTheSilent(checks(false).join())));
+                    latecomers(asked.join().texts("pending"), withTheSilent(checks(false).join())));
             out.flush();
         }
         return code;
@@ -101,7 +101,7 @@ final class StatusCommand extends PointInTimeCommand {
 
     private static Map<String, JsonView> withTheSilent(JsonView checks) {
         var health = answered(checks);
-        checks.texts("awaited")
+        checks.texts("pending")
                 .forEach(name ->
                         health.put(
                                 name,
@@ -132,7 +132,7 @@ final class StatusCommand extends PointInTimeCommand {
     }
 
     private static String warning(Collection<JsonView> checks) {
-        return checks.stream().allMatch(check -> check.text("health").equals("carries"))
+        return checks.stream().allMatch(check -> check.text("health").equals("healthy"))
                 ? ""
                 : "\n" + UNWELL;
     }
@@ -182,7 +182,7 @@ final class StatusCommand extends PointInTimeCommand {
     }
 
     private Table nodes(JsonView status, Map<String, JsonView> health) {
-        var awaited = Set.copyOf(asked.join().texts("awaited"));
+        var awaited = Set.copyOf(asked.join().texts("pending"));
         var nodes =
                 new Table(
                         "NODE",
@@ -199,7 +199,7 @@ final class StatusCommand extends PointInTimeCommand {
             var check = health.getOrDefault(node.text("name"), NOTHING);
             nodes.row(
                     node.text("name"),
-                    awaited.contains(node.text("name")) ? "awaited" : check.text("health"),
+                    awaited.contains(node.text("name")) ? "pending" : check.text("health"),
                     check.text("dropped"),
                     node.list("roles"),
                     node.text("site").isEmpty() ? node.text("name") : node.text("site"),

@@ -127,7 +127,7 @@ class AuthorityCommandsTest {
         assertThat(out.toString())
                 .as("past health is not recorded, so its columns are omitted")
                 .contains("NODE ")
-                .doesNotContain("carries", "doctor", "HEALTH", "LAST SEEN", "PROBLEM");
+                .doesNotContain("healthy", "doctor", "HEALTH", "LAST SEEN", "PROBLEM");
     }
 
     /**

@@ -23,10 +23,10 @@ class FirstAnswerTest {
     private static final String ANSWER =
             """
             {"status":200,"body":{"at":"2026-01-01T00:00:00Z","from":"a","to":"b","subjects":["x/a","x/b"],\
-            "nodes":[{"node":"b","name":"b","health":"carries"}],"awaited":[%s],\
-            "ways":[{"from":"a","to":"b","links":[{"link":"probes","state":"%s","says":"so"}]}]}}\
+            "nodes":[{"node":"b","name":"b","health":"healthy"}],"pending":[%s],\
+            "paths":[{"from":"a","to":"b","links":[{"link":"probes","state":"%s","message":"so"}]}]}}\
             """;
-    private static final String WHOLE = ANSWER.formatted("", "holds");
+    private static final String WHOLE = ANSWER.formatted("", "ok");
 
     @TempDir private Path folder;
     private final StringWriter screen = new StringWriter();
@@ -56,13 +56,13 @@ class FirstAnswerTest {
         assertThat(run(typed + " --no-wait")).isEqualTo(code);
         assertThat(screensWhileWaiting).isEmpty();
         assertThat(screen.toString())
-                .contains(typed.endsWith("json") ? "awaited" : "not waited for: b");
+                .contains(typed.endsWith("json") ? "pending" : "not waited for: b");
     }
 
     @Test
     void whoStaysSilentCostsNoOthersAnswer() throws IOException {
         glanced = ANSWER.formatted("\"b\",\"c\"", "unknown");
-        later = ANSWER.formatted("\"c\"", "holds");
+        later = ANSWER.formatted("\"c\"", "ok");
         assertThat(run("status")).isZero();
         assertThat(screen.toString())
                 .containsPattern("b +carries")
@@ -72,9 +72,9 @@ class FirstAnswerTest {
     @Test
     void aVerdictIsSaidOnce() throws IOException {
         var broken =
-                "\"broken\":{\"from\":\"a\",\"to\":\"b\",\"link\":\"community\",\"says\":\"none\"},\"ways\":[{";
-        glanced = glanced.replace("\"ways\":[{", broken + "\"problem\":\"b has yet to answer\",");
-        later = later.replace("\"ways\":[{", broken);
+                "\"broken\":{\"from\":\"a\",\"to\":\"b\",\"link\":\"community\",\"message\":\"none\"},\"paths\":[{";
+        glanced = glanced.replace("\"paths\":[{", broken + "\"problem\":\"b has yet to answer\",");
+        later = later.replace("\"paths\":[{", broken);
 
         assertThat(run("why-not a b")).isOne();
 
@@ -91,7 +91,7 @@ class FirstAnswerTest {
     void aNodeOfAFormerReleaseIsAskedAsBefore() throws IOException {
         glanced = "{\"error\":\"unknown\"}";
         assertThat(run("explain a b")).isZero();
-        assertThat(screen.toString()).contains("holds").doesNotContain("waiting");
+        assertThat(screen.toString()).contains("ok").doesNotContain("waiting");
     }
 
     private int run(String typed) throws IOException {

@@ -55,11 +55,11 @@ class InviteCommandTest {
                     Path.of("../../examples/demo").resolve(name),
                     temp.resolve("intent").resolve(name));
         }
-        run(ExitCode.DONE, "enrol root --to %s/root");
-        run(ExitCode.DONE, "enrol authority --fabric beijing --root %1$s/root --to %1$s/authority");
+        run(ExitCode.DONE, "enroll root --to %s/root");
+        run(ExitCode.DONE, "enroll authority --fabric beijing --root %1$s/root --to %1$s/authority");
         run(
                 ExitCode.DONE,
-                "enrol node cloud1 --authority %1$s/authority --manifests %1$s/intent --to %1$s");
+                "enroll node cloud1 --authority %1$s/authority --manifests %1$s/intent --to %1$s");
         Files.writeString(
                 temp.resolve("node.conf"),
                 """

@@ -192,7 +192,7 @@ class ManifestsCommandsTest {
     private static String answer(String line) {
         var body =
                 line.startsWith("GET /v1/status")
-                        ? Map.of("wanted", wanted(), "problems", List.of())
+                        ? Map.of("declared", wanted(), "problems", List.of())
                         : Map.of(
                                 "nodes",
                                 Stream.of("cloud1", "edge1", "edge2", "edge3", "edge4")
@@ -206,7 +206,7 @@ class ManifestsCommandsTest {
     }
 
     private static Map<String, Object> well(String node) {
-        return Map.of("node", node, "current", true, "health", "carries");
+        return Map.of("node", node, "current", true, "health", "healthy");
     }
 
     private static String wanted() {

@@ -145,7 +145,7 @@ class RunbooksTest {
                 """);
         var args =
                 new ArrayList<>(
-                        List.of("enrol", "node", "--to", machines.resolve("enrolled").toString()));
+                        List.of("enroll", "node", "--to", machines.resolve("enrolled").toString()));
         args.addAll(List.of("--authority", on("cloud1", AUTHORITY).toString()));
         args.addAll(List.of("--manifests", on("cloud1", "/etc/selvedge/intent").toString()));
         args.addAll(journalArguments());
@@ -311,10 +311,10 @@ class RunbooksTest {
         journal = cloudNodes == 1 ? "" : newDatabase();
         var root = on("cloud1", "/media/usb/root").toString();
         var authority = on("cloud1", AUTHORITY).toString();
-        selvedge(List.of("enrol", "root", "--to", root));
-        var made = "enrol authority --fabric beijing --root %s --to %s".formatted(root, authority);
+        selvedge(List.of("enroll", "root", "--to", root));
+        var made = "enroll authority --fabric beijing --root %s --to %s".formatted(root, authority);
         selvedge(List.of(made.split(" ")));
-        var nodes = new ArrayList<>(List.of("enrol", "node", "--authority", authority));
+        var nodes = new ArrayList<>(List.of("enroll", "node", "--authority", authority));
         nodes.addAll(List.of("--manifests", intent.toString()));
         nodes.addAll(List.of("--to", machines.resolve("enrolled").toString()));
         nodes.addAll(journalArguments());

@@ -43,7 +43,7 @@ class SelvedgeTest {
                 .startsWith("selvedge: name one of ")
                 .contains("status")
                 .endsWith("; see 'selvedge --help'\n")
-                .doesNotContain("train")
+                .doesNotContain("cds-train")
                 .hasLineCount(1);
     }
 

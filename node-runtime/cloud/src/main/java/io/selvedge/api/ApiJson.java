@@ -45,7 +45,7 @@ final class ApiJson {
             ((ObjectNode) node).put("lastSeen", last == null ? null : last.toString());
         }
         present.problems().forEach(body.putArray("problems")::add);
-        body.put("wanted", present.wanted());
+        body.put("desired", present.wanted());
         return body;
     }
 
@@ -90,7 +90,7 @@ final class ApiJson {
         json.put("entity", entry.entity().id());
         json.put("sequence", entry.sequence());
         json.put("event", entry.event());
-        json.put("says", entry.says());
+        json.put("message", entry.says());
         json.put("happened", Instant.ofEpochMilli(entry.happened().millis()).toString());
         json.put("hlc", entry.happened().toString());
         json.put("nodeTime", entry.nodeTime() == null ? null : entry.nodeTime().toString());

@@ -119,7 +119,7 @@ public final class Rollout {
             var status = ask(onlooker::status);
             var news = new ArrayList<>(status.texts("problems"));
             news.removeIf(known::contains);
-            if (status.text("wanted").equals(wanted)) {
+            if (status.text("desired").equals(wanted)) {
                 return news;
             }
             if (news.stream().anyMatch(draft::isBlamed)) {
@@ -195,7 +195,7 @@ public final class Rollout {
         if (!node.text("current").equals("true")) {
             return "not applied yet";
         }
-        return node.text("health").equals("carries") ? null : node.text("health");
+        return node.text("health").equals("healthy") ? null : node.text("health");
     }
 
     private static String listed(SortedMap<String, String> behind, boolean why) {

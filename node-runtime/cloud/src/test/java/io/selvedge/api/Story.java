@@ -69,12 +69,12 @@ public final class Story {
             case DiagnosticsRequest.Checks _ ->
                     """
                     {"status":200,"body":{"nodes":[
-                    {"node":"edge1","current":true,"health":"carries","carrying":2,"tunnels":2,
-                    "silent":[],"wrong":[],"weak":["edge3 is reached by the relay"],"problem":null},
-                    {"node":"edge2","current":false,"health":"degraded","carrying":1,"tunnels":2,
-                    "dropped":4711,"silent":["edge3"],"wrong":["cni: no such folder"],"weak":[],"problem":null},
-                    {"node":"edge3","current":false,"health":"unknown","carrying":0,"tunnels":0,
-                    "silent":[],"wrong":[],"weak":[],"problem":"edge3 does not answer"}],
+                    {"node":"edge1","current":true,"health":"healthy","healthy":2,"tunnels":2,
+                    "unresponsive":[],"errors":[],"warnings":["edge3 is reached by the relay"],"problem":null},
+                    {"node":"edge2","current":false,"health":"degraded","healthy":1,"tunnels":2,
+                    "dropped":4711,"unresponsive":["edge3"],"errors":["cni: no such folder"],"warnings":[],"problem":null},
+                    {"node":"edge3","current":false,"health":"unknown","healthy":0,"tunnels":0,
+                    "unresponsive":[],"errors":[],"warnings":[],"problem":"edge3 does not answer"}],
                     "communities":{"line-1":["edge1","edge2"]}}}
                     """;
             case DiagnosticsRequest.Service _ ->
@@ -87,7 +87,7 @@ public final class Story {
 """
 {"status":200,"body":{"from":"edge1","name":"till.shop.svc.global.","type":"A","rcode":"NOERROR","origin":"zone","rule":"nearest first",
  "records":[{"name":"till.shop.svc.global.","type":"A","value":"10.244.2.7","ttl":30}],"more":0,"notes":[],
- "endpoints":[{"pod":"till-0","node":"edge2","address":"10.244.2.7","verdict":"listed","why":"ready; of this site"}]}}
+ "endpoints":[{"pod":"till-0","node":"edge2","address":"10.244.2.7","verdict":"included","why":"ready; of this site"}]}}
 """;
             case DiagnosticsRequest.Convergence(var change) -> converging(change != null);
             default ->
@@ -104,21 +104,21 @@ public final class Story {
     private static String converging(boolean named) {
         var carries =
                 """
-                {"node":"edge1","site":"plant-a","state":"carries","wants":"5e1f0c3a9b7d2e46",
-                "carries":"5e1f0c3a9b7d2e46","since":"2026-11-22T10:01:02.500Z",
-                "toKernelSeconds":0.3125,"toCarriesSeconds":2.5,"why":null},
+                {"node":"edge1","site":"plant-a","state":"healthy","desired":"5e1f0c3a9b7d2e46",
+                "healthy":"5e1f0c3a9b7d2e46","since":"2026-11-22T10:01:02.500Z",
+                "toKernelSeconds":0.3125,"toHealthySeconds":2.5,"why":null},
                 """;
         return """
         {"status":200,"body":{"change":{"id":"5e1f0c3a9b7d2e46","at":"2026-11-22T10:01:00Z",
-        "nodes":2,"carrying":1},
-        "sites":[{"site":"plant-a","nodes":1,"carrying":1,"silent":0,
+        "nodes":2,"healthy":1},
+        "sites":[{"site":"plant-a","nodes":1,"healthy":1,"unresponsive":0,
         "toKernel":{"changes":14,"p50Seconds":0.25,"p99Seconds":5.0},
-        "toCarries":{"changes":14,"p50Seconds":1.0,"p99Seconds":null}},
-        {"site":"plant-b","nodes":1,"carrying":0,"silent":1,
+        "toHealthy":{"changes":14,"p50Seconds":1.0,"p99Seconds":null}},
+        {"site":"plant-b","nodes":1,"healthy":0,"unresponsive":1,
         "toKernel":{"changes":0,"p50Seconds":null,"p99Seconds":null},
-        "toCarries":{"changes":0,"p50Seconds":null,"p99Seconds":null}}],
-        "nodes":[%s{"node":"edge2","site":"plant-b","state":"unknown","wants":"5e1f0c3a9b7d2e46",
-        "carries":null,"since":null,"toKernelSeconds":null,"toCarriesSeconds":null,
+        "toHealthy":{"changes":0,"p50Seconds":null,"p99Seconds":null}}],
+        "nodes":[%s{"node":"edge2","site":"plant-b","state":"unknown","desired":"5e1f0c3a9b7d2e46",
+        "healthy":null,"since":null,"toKernelSeconds":null,"toHealthySeconds":null,
         "why":"edge2 does not answer"}]}}
         """
                 .formatted(named ? carries : "");
@@ -128,18 +128,18 @@ public final class Story {
         if (to.equals("edge3")) {
             return """
             {"status":200,"body":{"from":"%1$s","to":"%2$s","subjects":["beijing/1","beijing/3"],
-            "broken":null,"ways":[{"from":"%1$s","to":"%2$s","links":[],"problem":null},
+            "broken":null,"paths":[{"from":"%1$s","to":"%2$s","links":[],"problem":null},
             {"from":"%2$s","to":"%1$s","links":[],"problem":"%2$s does not answer"}]}}
             """
                     .formatted(from, to);
         }
         var link =
-                "\"link\":\"path\",\"state\":\"broken\",\"says\":\"none for 12 s\","
+                "\"link\":\"path\",\"state\":\"broken\",\"message\":\"none for 12 s\","
                         + "\"records\":[],\"fix\":\"see that it runs\"";
         return """
         {"status":200,"body":{"from":"%1$s","to":"%2$s","subjects":["beijing/1","beijing/2"],
         "broken":{"from":"%1$s","to":"%2$s",%3$s},
-        "ways":[{"from":"%1$s","to":"%2$s","links":[{%3$s}],"problem":null},
+        "paths":[{"from":"%1$s","to":"%2$s","links":[{%3$s}],"problem":null},
         {"from":"%2$s","to":"%1$s","links":[],"problem":"%2$s does not answer"}]}}
         """
                 .formatted(from, to, link);
@@ -181,7 +181,7 @@ public final class Story {
                 null,
                 "declared",
                 name + " is wanted",
-                new FactChange("wanted", fact),
+                new FactChange("desired", fact),
                 name);
     }
 
@@ -193,7 +193,7 @@ public final class Story {
                 null,
                 "declared",
                 "it is wanted",
-                new FactChange("wanted", fact),
+                new FactChange("desired", fact),
                 null);
     }
 

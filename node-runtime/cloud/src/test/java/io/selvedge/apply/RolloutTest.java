@@ -70,11 +70,11 @@ class RolloutTest {
                                 .replace(", beijing.edge4]\n---", "]\n---"));
         statuses.add(status("another"));
         statuses.add(status(wanted(draft), "the node edge9 has no keys"));
-        checks.add(List.of(check("edge1", false, "carries"), check("edge2", true, "dead")));
-        checks.add(all("carries"));
+        checks.add(List.of(check("edge1", false, "healthy"), check("edge2", true, "down")));
+        checks.add(all("healthy"));
         checks.add(List.of(check("edge1", true, "degraded")));
-        checks.add(all("carries"));
-        checks.add(all("carries"));
+        checks.add(all("healthy"));
+        checks.add(all("healthy"));
 
         var outcome = rollout(10).make(draft);
 
@@ -162,8 +162,8 @@ class RolloutTest {
                         DemoPlace.text("communities.yaml")
                                 .replace(", beijing.edge4]\n---", "]\n---"));
         statuses.add(status(wanted(draft)));
-        checks.add(all("carries"));
-        var silent = new ArrayList<>(all("carries"));
+        checks.add(all("healthy"));
+        var silent = new ArrayList<>(all("healthy"));
         silent.removeIf(node -> "edge1".equals(node.get("node")));
         silent.add(Map.of("node", "edge1", "problem", "does not answer"));
         checks.add(silent);
@@ -181,7 +181,7 @@ class RolloutTest {
         var again = ProposedChange.of(place, folder.resolve("communities.yaml"), null);
         assertThatThrownBy(() -> rollout(1).make(again)).hasMessageContaining("behind are edge1");
 
-        checks.add(all("carries"));
+        checks.add(all("healthy"));
         assertThat(rollout(10).make(again).says()).endsWith("nodes concerned carry it");
         assertThat(rollout(10).make(again).says()).doesNotContain("concerned");
     }
@@ -218,7 +218,7 @@ class RolloutTest {
     }
 
     private static Map<String, Object> status(String wanted, String... problems) {
-        return Map.of("wanted", wanted, "problems", List.of(problems));
+        return Map.of("desired", wanted, "problems", List.of(problems));
     }
 
     private static List<Map<String, Object>> all(String health) {

@@ -117,7 +117,7 @@ class EnrolmentTest {
         byte[] bytes = Files.readAllBytes(file);
         Files.write(file, Arrays.copyOf(bytes, bytes.length - 1));
 
-        assertThatThrownBy(() -> RecordBundleFile.read(file)).hasMessageContaining("enrol");
+        assertThatThrownBy(() -> RecordBundleFile.read(file)).hasMessageContaining("enroll");
     }
 
     private static String grantee(SignedRecord record) {

@@ -140,7 +140,7 @@ class NodeEnrolmentTest {
                 .hasMessageContaining("is named beijing")
                 .hasMessageContaining("an authority of shanghai");
         authority = new AuthorityFolder(temp.resolve("none"));
-        assertThatThrownBy(() -> enrol("edge1")).hasMessageContaining("'enrol authority' made");
+        assertThatThrownBy(() -> enrol("edge1")).hasMessageContaining("'enroll authority' made");
 
         assertThat(temp.resolve("enrolled")).doesNotExist();
     }

@@ -78,7 +78,7 @@ import picocli.CommandLine.Option;
  * A hidden command that the build runs to create the JVM's class data sharing (CDS) archive. It starts two nodes on loopback addresses, loads the classes that a node needs later, and exits. Nodes then map the archive instead of loading these classes from jars.
  */
 @Command(
-        name = "train",
+        name = "cds-train",
         hidden = true,
         description = "Load the classes for the JVM's class data sharing (CDS) archive. Used by" + " the build.",
         footer = "  selvedge train --folder keys")
@@ -173,7 +173,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
      */
     private void rehearse() throws IOException {
         var keys = RecordKeys.generate(random);
-        var self = new Subject("train", "edge");
+        var self = new Subject("cds-train", "edge");
         var signer = new RecordSigner(keys.privateKey(), keys.recordKey());
         var endpoint = new Payload.Endpoint(List.of(), 500, "userspace", 1);
         var record = signer.sign(self, new Scope.Fabric(), new Version(0, 1), endpoint);
@@ -193,7 +193,7 @@ public final class CdsTrainingCommand implements Callable<Integer> {
      * Starts a DNS server and sends it one query that it answers locally and one that fails upstream.
      */
     private void resolve(int port) throws IOException {
-        var self = new Subject("train", "edge");
+        var self = new Subject("cds-train", "edge");
         var view = View.of(List.of(), RecordKeys.generate(random).recordKey());
         var facts =
                 new ServiceFacts(

@@ -46,7 +46,7 @@ record NewCommunity() implements DemoStep {
         }
         double talk = (System.nanoTime() - made) / 1e9;
         lab.runKubectl(
-                "wait", "--for=condition=Carries", "community/after-the-heal", "--timeout=60s");
+                "wait", "--for=condition=Ready", "community/after-the-heal", "--timeout=60s");
         return ("the pods of %s could communicate %.1f s after 'kubectl apply'; 'kubectl" + " wait' returned after %.1f s")
                 .formatted(strangers, talk, (System.nanoTime() - made) / 1e9);
     }

@@ -39,7 +39,7 @@ final class AgentArguments {
                     "cni-bridge-name",
                     new Setting("selvedge.node.cni.bridge", DEVICE),
                     "dummy-interface-name",
-                    new Setting("selvedge.node.own-device", DEVICE));
+                    new Setting("selvedge.node.interface", DEVICE));
 
     /**
      * The lowest klog verbosity that maps to the DEBUG log level.

@@ -13,7 +13,7 @@ enum ConditionType {
     /**
      * Indicates whether the tunnels that the object requires are healthy.
      */
-    CARRIES("Carries");
+    CARRIES("Ready");
 
     private final String title;
 

@@ -46,8 +46,8 @@ public record NodePollResult(SortedMap<String, Told> nodes, Map<String, Set<Stri
         }
 
         private static Told of(JsonNode node) {
-            var silent = texts(node.path("silent"));
-            int carrying = node.path("carrying").intValue();
+            var silent = texts(node.path("unresponsive"));
+            int carrying = node.path("healthy").intValue();
             return new Told(
                     node.path("problem").isNull(),
                     node.path("current").booleanValue(),

@@ -90,12 +90,12 @@ record ObservedObject(
                 Collections.min(said.values().stream().map(Stated::generation).toList()));
         var carries = said.get(ConditionType.CARRIES);
         if (carries != null) {
-            status.put("carries", carries.finding().truth().toString());
+            status.put("ready", carries.finding().truth().toString());
             var tunnels = carries.finding().tunnels();
             if (tunnels != null) {
                 status.put(
                         "tunnels",
-                        Map.of("planned", tunnels.planned(), "carrying", tunnels.carrying()));
+                        Map.of("planned", tunnels.planned(), "healthy", tunnels.carrying()));
             }
         }
         return status;
@@ -153,7 +153,7 @@ record ObservedObject(
         return tunnels.isEmpty()
                 ? null
                 : new TunnelCount(
-                        (int) number(tunnels, "planned"), (int) number(tunnels, "carrying"));
+                        (int) number(tunnels, "planned"), (int) number(tunnels, "healthy"));
     }
 
     private static Map<?, ?> fields(@Nullable Object value) {

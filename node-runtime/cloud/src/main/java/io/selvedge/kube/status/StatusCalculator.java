@@ -43,7 +43,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
     private static final String CONNECTORS = "the connectors";
 
     private static final StatusCondition NOBODY_ASKED =
-            new StatusCondition(Truth.UNKNOWN, "NotAsked", "the nodes cannot be polled at the moment");
+            new StatusCondition(Truth.UNKNOWN, "NotPolled", "the nodes cannot be polled at the moment");
 
     /**
      * Two endpoints that should be able to reach each other, ordered by name.
@@ -114,7 +114,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
                 ? new StatusCondition(Truth.TRUE, "Accepted", "the spec is valid and in effect")
                 : new StatusCondition(
                         Truth.FALSE,
-                        "Refused",
+                        "Rejected",
                         shortened(
                                 wrong.stream()
                                         .map(error -> says(error, object.place()))
@@ -143,7 +143,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
         return !missed.isEmpty()
                 ? new StatusCondition(
                         Truth.FALSE,
-                        "NotAllCarry",
+                        "TunnelsDegraded",
                         "some nodes cannot reach %s; run 'selvedge doctor' for details"
                                 .formatted(some(missed)))
                 : untold.isEmpty() ? allCarry(null) : untold(untold, null);
@@ -160,7 +160,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
         if (!missed.isEmpty()) {
             return new StatusCondition(
                     Truth.FALSE,
-                    "NotAllCarry",
+                    "TunnelsDegraded",
                     "the node cannot reach %s; run 'selvedge why-not %s %s' for details"
                             .formatted(some(missed), name, missed.getFirst()));
         }
@@ -168,7 +168,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
             return untold(List.of(name), null);
         }
         return told.carrying() == 0 && !told.silent().isEmpty()
-                ? new StatusCondition(Truth.FALSE, "NoneCarries", "the node cannot reach any peer")
+                ? new StatusCondition(Truth.FALSE, "TunnelsDown", "the node cannot reach any peer")
                 : allCarry(null);
     }
 
@@ -239,7 +239,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
         if (!missed.isEmpty()) {
             return new StatusCondition(
                     Truth.FALSE,
-                    "NotAllCarry",
+                    "TunnelsDegraded",
                     "no connectivity between %s; run 'selvedge doctor' for details"
                             .formatted(some(missed)),
                     tunnels);
@@ -248,7 +248,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
         if (!known.equals(members)) {
             return new StatusCondition(
                     Truth.UNKNOWN,
-                    "NotTold",
+                    "NotPropagated",
                     "the Community has not been propagated to the nodes yet",
                     new TunnelCount(tunnels.planned(), 0));
         }
@@ -262,7 +262,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
     }
 
     private static StatusCondition allCarry(@Nullable TunnelCount tunnels) {
-        return new StatusCondition(Truth.TRUE, "AllCarry", "all tunnels are healthy", tunnels);
+        return new StatusCondition(Truth.TRUE, "TunnelsHealthy", "all tunnels are healthy", tunnels);
     }
 
     private static StatusCondition notJoined(
@@ -277,7 +277,7 @@ record StatusCalculator(ClusterIntent wanted, Set<String> places, @Nullable Node
     private static StatusCondition untold(Collection<String> nodes, @Nullable TunnelCount tunnels) {
         return new StatusCondition(
                 Truth.UNKNOWN,
-                "Silent",
+                "NodeUnresponsive",
                 ("no current health report from %s: the node is offline, overloaded" + " or disconnected, or has not received the latest change yet")
                         .formatted(some(nodes)),
                 tunnels);

@@ -20,7 +20,7 @@ public record DeniedPair(Cidr from, Cidr to) {
      * Returns the name of the nftables set that counts the denied pairs of an address family.
      */
     static String set(boolean v6) {
-        return v6 ? "strangers6" : "strangers4";
+        return v6 ? "denied6" : "denied4";
     }
 
     /**

@@ -73,7 +73,7 @@ enum IkeLimit {
      * Returns the name, without the address family suffix, of the nftables set of senders that have exceeded this limit.
      */
     String exceeded() {
-        return "hasty" + name().toLowerCase(Locale.ROOT);
+        return "ike_limited_" + name().toLowerCase(Locale.ROOT);
     }
 
     /**

@@ -229,8 +229,8 @@ final class NftRules {
         families(answer + " ct status dnat accept", lines);
         families("IP daddr @openN " + unprotected("saddr") + " ct status dnat accept", lines);
         families("IP saddr @openN " + unprotected("daddr") + " ct status dnat accept", lines);
-        touching("goto strangers", lines);
-        lines.add("iifname " + names(skeleton.tunnelDevices()) + " goto strangers");
+        touching("goto denied", lines);
+        lines.add("iifname " + names(skeleton.tunnelDevices()) + " goto denied");
         chain("judge", "", lines.toArray(String[]::new));
     }
 
@@ -359,7 +359,7 @@ final class NftRules {
     private void standIn() {
         var from = "udp sport " + HostConfig.STAND_IN_PORT;
         chain(
-                "stand_in",
+                "substitute",
                 "type filter hook output priority raw; policy accept;",
                 "udp sport != %d accept".formatted(HostConfig.STAND_IN_PORT),
                 "%s %s udp sport set 4500".formatted(from, stun("0x0001")),

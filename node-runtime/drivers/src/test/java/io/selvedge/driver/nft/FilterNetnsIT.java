@@ -149,7 +149,7 @@ class FilterNetnsIT {
                 IntStream.range(0, DeniedPair.COUNTED_MAX)
                         .mapToObj(i -> "10.%d.0.0 . 10.244.%d.0".formatted(i / 256, i % 256))
                         .collect(Collectors.joining(", "));
-        node.exec("nft -f -", "add element inet selvedge strangers4 { %s }\n".formatted(tried));
+        node.exec("nft -f -", "add element inet selvedge denied4 { %s }\n".formatted(tried));
         assertThat(pings(pod, "10.244.3.10")).isFalse();
         assertThat(dropped("pair_dropped")).isEqualTo(1);
         assertThat(driver().strangers()).isEmpty();

@@ -70,7 +70,7 @@ class NftScriptTest {
     private static NftTable strangers(String more) throws IOException {
         return NftTable.parse(
                 """
-                {"nftables":[{"set":{"family":"inet","name":"strangers4","table":"selvedge",
+                {"nftables":[{"set":{"family":"inet","name":"denied4","table":"selvedge",
                 "type":["ipv4_addr","ipv4_addr"],"handle":9,"size":1024,"flags":["dynamic"]%s}}]}
                 """
                         .formatted(more));

@@ -61,7 +61,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
         output.print(spec.commandLine().getOut(), () -> text(answer), answer::fields);
         boolean all =
                 answer.objects("nodes").stream()
-                        .allMatch(node -> node.text("state").equals("carries"));
+                        .allMatch(node -> node.text("state").equals("healthy"));
         return (all ? ExitCode.DONE : ExitCode.FAILED).code();
     }
 
@@ -84,10 +84,10 @@ public final class ConvergenceCommand implements Callable<Integer> {
                         "P99");
         for (var site : sites) {
             var kernel = times(site, "toKernel");
-            var carries = times(site, "toCarries");
+            var carries = times(site, "toHealthy");
             table.row(
                     site.text("site"),
-                    "%d of %d".formatted(site.number("carrying"), site.number("nodes")),
+                    "%d of %d".formatted(site.number("healthy"), site.number("nodes")),
                     kernel.text("changes"),
                     within(kernel, "p50Seconds"),
                     within(kernel, "p99Seconds"),
@@ -127,8 +127,8 @@ public final class ConvergenceCommand implements Callable<Integer> {
                     node.text("node"),
                     node.text("site"),
                     node.text("state"),
-                    node.text("wants"),
-                    node.text("carries"),
+                    node.text("desired"),
+                    node.text("healthy"),
                     node.time("since"),
                     node.text("why"));
         }
@@ -144,7 +144,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
                     node.text("site"),
                     node.text("state"),
                     seconds(node, "toKernelSeconds"),
-                    seconds(node, "toCarriesSeconds"),
+                    seconds(node, "toHealthySeconds"),
                     node.time("since"),
                     node.text("why"));
         }
@@ -155,7 +155,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
         if (change == null) {
             return "%d of %d nodes have converged to the desired state"
                     .formatted(
-                            sites.stream().mapToLong(site -> site.number("carrying")).sum(),
+                            sites.stream().mapToLong(site -> site.number("healthy")).sum(),
                             sites.stream().mapToLong(site -> site.number("nodes")).sum());
         }
         var at = change.time("at");
@@ -163,7 +163,7 @@ public final class ConvergenceCommand implements Callable<Integer> {
                 .formatted(
                         change.text("id"),
                         at.isEmpty() ? "" : " from " + at,
-                        change.number("carrying"),
+                        change.number("healthy"),
                         change.number("nodes"));
     }
 }

@@ -48,7 +48,7 @@ public final class DoctorCommand implements Callable<Integer> {
     }
 
     private static boolean isWell(JsonView node) {
-        return node.text("health").equals("carries") && node.flag("current");
+        return node.text("health").equals("healthy") && node.flag("current");
     }
 
     private static String text(List<JsonView> nodes, List<String> problems) {
@@ -62,7 +62,7 @@ public final class DoctorCommand implements Callable<Integer> {
                     node.text("health"),
                     problem.isEmpty()
                             ? "%d of %d healthy"
-                                    .formatted(node.number("carrying"), node.number("tunnels"))
+                                    .formatted(node.number("healthy"), node.number("tunnels"))
                             : "",
                     problem.isEmpty() ? node.flag("current") ? "synced" : "outdated" : "");
             wrong.append(problem.isEmpty() ? "" : "! %s%n".formatted(problem));
@@ -71,8 +71,8 @@ public final class DoctorCommand implements Callable<Integer> {
                         ("! %s: the node has not applied the latest records yet;" + " this is normal for a few seconds after a change%n")
                                 .formatted(name));
             }
-            node.texts("wrong").forEach(each -> wrong.append("! %s: %s%n".formatted(name, each)));
-            node.texts("weak").forEach(each -> wrong.append("- %s: %s%n".formatted(name, each)));
+            node.texts("errors").forEach(each -> wrong.append("! %s: %s%n".formatted(name, each)));
+            node.texts("warnings").forEach(each -> wrong.append("- %s: %s%n".formatted(name, each)));
         }
         long well = nodes.stream().filter(DoctorCommand::isWell).count();
         problems.forEach(each -> wrong.append("! %s%n".formatted(each)));

@@ -33,10 +33,10 @@ public final class ExplainCommand extends PairCommand {
     @Override
     String news(JsonView first, JsonView last) {
         var said = new HashSet<String>();
-        first.objects("ways")
+        first.objects("paths")
                 .forEach(way -> way.objects("links").forEach(link -> said.add(gist(way, link))));
         var text = new StringBuilder();
-        for (var way : last.objects("ways")) {
+        for (var way : last.objects("paths")) {
             var links =
                     way.objects("links").stream()
                             .filter(link -> !said.contains(gist(way, link)))
@@ -69,7 +69,7 @@ public final class ExplainCommand extends PairCommand {
         var fixes = new StringBuilder();
         for (var link : links) {
             table.row(
-                    link.text("link"), link.text("state"), link.text("says"), link.list("records"));
+                    link.text("link"), link.text("state"), link.text("message"), link.list("records"));
             var fix = link.text("fix");
             fixes.append(fix.isEmpty() ? "" : "  - %s: %s\n".formatted(link.text("link"), fix));
         }

@@ -43,10 +43,10 @@ public final class NodeMain extends CommandGroup {
                     "ping",
                     "service",
                     "resolve",
-                    "queries",
+                    "dns-log",
                     "why-not",
                     "version",
-                    "train");
+                    "cds-train");
 
     public static void main(String[] args) {
         run(args, words -> commandLine(NamedCommands.NONE, words), NodeMain::answer);
@@ -154,11 +154,11 @@ public final class NodeMain extends CommandGroup {
             case "explain" -> new ExplainCommand(new NodeSocket());
             case "ping" -> new PingCommand(new NodeSocket());
             case "resolve" -> new ResolveCommand(new NodeSocket());
-            case "queries" -> new QueriesCommand();
+            case "dns-log" -> new QueriesCommand();
             case "service" -> new ServiceCommand(new NodeSocket());
             case "why-not" -> new WhyNotCommand(new NodeSocket());
             case "version" -> new VersionCommand();
-            case "train" -> new CdsTrainingCommand();
+            case "cds-train" -> new CdsTrainingCommand();
             case "help" -> new HelpCommand();
             default -> throw NamedCommands.unknown(name);
         };

@@ -98,8 +98,8 @@ abstract class PairCommand implements Callable<Integer> {
     }
 
     static boolean isWhole(JsonView answer) {
-        return answer.texts("awaited").isEmpty()
-                && answer.objects("ways").stream().allMatch(way -> way.text("problem").isEmpty());
+        return answer.texts("pending").isEmpty()
+                && answer.objects("paths").stream().allMatch(way -> way.text("problem").isEmpty());
     }
 
     /**

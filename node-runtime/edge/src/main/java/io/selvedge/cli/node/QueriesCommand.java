@@ -24,10 +24,10 @@ import picocli.CommandLine.Spec;
  * Implements {@code selvedge dns-log}, which streams the queries that the local DNS server answers.
  */
 @Command(
-        name = "queries",
+        name = "dns-log",
         description =
                 "Stream the queries that the local node's DNS server answers. The" + " server only logs queries while this command runs.",
-        footer = {"  selvedge queries", "  selvedge queries --seconds 60 -o json"})
+        footer = {"  selvedge dns-log", "  selvedge dns-log --seconds 60 -o json"})
 public final class QueriesCommand implements Callable<Integer> {
     private static final Duration PACE = Duration.ofMillis(250);
     private static final String LINE = "%-19s  %-15s  %-3s  %-8s  %-8s  %-5s  %s%n";
@@ -84,8 +84,8 @@ public final class QueriesCommand implements Callable<Integer> {
     private List<JsonView> from(long number) throws IOException {
         return new JsonView(
                         node.ask(
-                                "queries",
+                                "dns-log",
                                 new LinkedHashMap<>(Map.of("from", String.valueOf(number)))))
-                .objects("queries");
+                .objects("dns-log");
     }
 }

@@ -44,7 +44,7 @@ public final class WhyNotCommand extends PairCommand {
                     isWhole(answer)
                             ? ("no broken link was found between %s; the probes do not" + " test rules for individual pods or ports\n")
                                     .formatted(both)
-                            : (answer.texts("awaited").isEmpty()
+                            : (answer.texts("pending").isEmpty()
                                             ? "cannot determine yet what is wrong between %s\n"
                                             : "no broken link has been found so far between %s\n")
                                     .formatted(both));
@@ -56,18 +56,18 @@ public final class WhyNotCommand extends PairCommand {
                                     title(broken),
                                     link,
                                     ON_A_MACHINE.contains(link) ? " on " + broken.text("from") : "",
-                                    broken.text("says")));
+                                    broken.text("message")));
             var fix = broken.text("fix");
             text.append(fix.isEmpty() ? "" : "  - %s\n".formatted(fix));
         }
-        for (var way : answer.objects("ways")) {
+        for (var way : answer.objects("paths")) {
             var problem = way.text("problem");
             text.append(problem.isEmpty() ? "" : "  - %s\n".formatted(problem));
             for (var link : way.objects("links")) {
                 text.append(
-                        link.text("state").equals("weak")
+                        link.text("state").equals("degraded")
                                 ? "  - the path from %s is degraded at the %s link: %s\n"
-                                        .formatted(title(way), link.text("link"), link.text("says"))
+                                        .formatted(title(way), link.text("link"), link.text("message"))
                                 : "");
             }
         }

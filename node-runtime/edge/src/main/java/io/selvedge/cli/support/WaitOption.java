@@ -60,7 +60,7 @@ public final class WaitOption {
      * Prints the nodes that have not responded yet, and returns whether the command should wait for them.
      */
     public boolean goesOn(PrintWriter out, JsonView answer) {
-        var awaited = answer.texts("awaited");
+        var awaited = answer.texts("pending");
         if (awaited.isEmpty()) {
             return false;
         }

@@ -58,9 +58,9 @@ record ApplyTimes(HistogramSnapshot toKernel, HistogramSnapshot toCarries, List<
     static ApplyTimes of(UntrustedReply told, long now) {
         var arrivals = new ArrayList<Arrival>();
         for (var each : told.objects("arrivals")) {
-            var held = each.real("held");
+            var held = each.real("synced");
             if (held != null) {
-                var carries = each.real("carries");
+                var carries = each.real("healthy");
                 arrivals.add(
                         new Arrival(
                                 each.text("told"),
@@ -69,7 +69,7 @@ record ApplyTimes(HistogramSnapshot toKernel, HistogramSnapshot toCarries, List<
                                 carries == null ? null : (Long) before(now, carries)));
             }
         }
-        return new ApplyTimes(spread(told, "toKernel"), spread(told, "toCarries"), arrivals);
+        return new ApplyTimes(spread(told, "toKernel"), spread(told, "toHealthy"), arrivals);
     }
 
     private static long before(long now, double seconds) {
@@ -95,7 +95,7 @@ record ApplyTimes(HistogramSnapshot toKernel, HistogramSnapshot toCarries, List<
         return Map.of(
                 "toKernel",
                 fields(toKernel),
-                "toCarries",
+                "toHealthy",
                 fields(toCarries),
                 "arrivals",
                 arrivals.stream().map(each -> fields(each, now)).toList());
@@ -118,8 +118,8 @@ record ApplyTimes(HistogramSnapshot toKernel, HistogramSnapshot toCarries, List<
         var fields = new LinkedHashMap<String, @Nullable Object>();
         fields.put("told", arrival.told());
         fields.put("fresh", arrival.fresh());
-        fields.put("held", (now - arrival.heldAt()) / SECOND);
-        fields.put("carries", carried == null ? null : (now - carried) / SECOND);
+        fields.put("synced", (now - arrival.heldAt()) / SECOND);
+        fields.put("healthy", carried == null ? null : (now - carried) / SECOND);
         return fields;
     }
 }

@@ -180,7 +180,7 @@ final class ConvergenceReport {
                                         .told()
                                         .equals(GrantDigest.told(view, asked.node())));
         var state =
-                holds && checked.health().equals("carries")
+                holds && checked.health().equals("healthy")
                         ? State.CARRIES
                         : holds || first != null ? State.HELD : State.BEHIND;
         return new Progress(asked, change, state, first);
@@ -249,7 +249,7 @@ final class ConvergenceReport {
         fields.put("at", isTimed(change) ? time(changes.get(change).at()) : null);
         fields.put("nodes", concerned.size());
         fields.put(
-                "carrying",
+                "healthy",
                 concerned.stream().filter(each -> each.state() == State.CARRIES).count());
         return fields;
     }
@@ -261,11 +261,11 @@ final class ConvergenceReport {
         fields.put("node", node.checked().node());
         fields.put("site", node.site());
         fields.put("state", EnumNames.lower(progress.state()));
-        fields.put("wants", id(newest(node.node())));
-        fields.put("carries", id(carried));
+        fields.put("desired", id(newest(node.node())));
+        fields.put("healthy", id(carried));
         fields.put("since", since(progress, carried));
         fields.put("toKernelSeconds", toKernel(progress));
-        fields.put("toCarriesSeconds", toCarries(progress));
+        fields.put("toHealthySeconds", toCarries(progress));
         fields.put("why", why(progress));
         return fields;
     }
@@ -366,10 +366,10 @@ final class ConvergenceReport {
             var fields = new LinkedHashMap<String, Object>();
             fields.put("site", site);
             fields.put("nodes", nodes);
-            fields.put("carrying", carrying);
-            fields.put("silent", silent);
+            fields.put("healthy", carrying);
+            fields.put("unresponsive", silent);
             fields.put("toKernel", fields(toKernel));
-            fields.put("toCarries", fields(toCarries));
+            fields.put("toHealthy", fields(toCarries));
             return fields;
         }
 

@@ -218,7 +218,7 @@ public final class DiagnosticsService {
         }
         body.put("communities", communities);
         body.put("problems", problems.get());
-        body.put("awaited", glance.awaited());
+        body.put("pending", glance.awaited());
         return body;
     }
 

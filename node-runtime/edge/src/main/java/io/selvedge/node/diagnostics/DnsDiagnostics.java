@@ -171,8 +171,8 @@ record DnsDiagnostics(StatusRegistry board, View view) {
         fields.put(
                 "verdict",
                 listed.verdict() == EndpointSelector.Verdict.CHOSEN
-                        ? "listed"
-                        : listed.isNamed() ? "last" : "left-out");
+                        ? "included"
+                        : listed.isNamed() ? "fallback" : "excluded");
         fields.put("why", why(listed));
         return fields;
     }

@@ -134,12 +134,12 @@ record NodeCheckResult(
                 node,
                 told.flag("current"),
                 told.text("health"),
-                told.number("carrying"),
+                told.number("healthy"),
                 told.number("tunnels"),
                 told.count("dropped"),
-                told.texts("silent"),
-                told.texts("wrong"),
-                told.texts("weak"),
+                told.texts("unresponsive"),
+                told.texts("errors"),
+                told.texts("warnings"),
                 null);
     }
 
@@ -148,12 +148,12 @@ record NodeCheckResult(
         fields.put("node", node);
         fields.put("current", current);
         fields.put("health", health);
-        fields.put("carrying", carrying);
+        fields.put("healthy", carrying);
         fields.put("tunnels", tunnels);
         fields.put("dropped", dropped);
-        fields.put("silent", silent);
-        fields.put("wrong", wrong);
-        fields.put("weak", weak);
+        fields.put("unresponsive", silent);
+        fields.put("errors", wrong);
+        fields.put("warnings", weak);
         fields.put("problem", problem);
         return fields;
     }

@@ -125,7 +125,7 @@ public final class NodeStatus {
         document.put("operations", operations());
         var refusals = new LinkedHashMap<String, Long>();
         fabric.refusals().forEach((cause, count) -> refusals.put(kebab(cause), count));
-        document.put("refusals", refusals);
+        document.put("rejections", refusals);
         document.put("drops", drops());
         document.put("outbox", outbox());
         document.put("faults", board.faults().standing());
@@ -160,7 +160,7 @@ public final class NodeStatus {
                         names.apply(
                                 Connectors.preferred(
                                         self, settings.payload().connectors().keySet())),
-                        "held",
+                        "active",
                         names.apply(decided.view().connectorsOf(self))));
     }
 
@@ -191,14 +191,14 @@ public final class NodeStatus {
     private static void health(Map<String, @Nullable Object> tunnel, @Nullable PeerHealth known) {
         tunnel.put("health", lower(known == null ? Health.UNKNOWN : known.health()));
         tunnel.put(
-                "provenSecondsAgo",
+                "lastProbeSuccessSecondsAgo",
                 known == null || known.provenAt() == HealthProbeHistory.Proof.NEVER
                         ? null
                         : (SteadyClock.nowMillis() - known.provenAt()) / 1000.0);
         var fault = known == null ? null : known.fault();
         tunnel.put(
                 "fault",
-                fault == null ? null : Map.of("step", lower(fault.step()), "says", fault.words()));
+                fault == null ? null : Map.of("step", lower(fault.step()), "message", fault.words()));
     }
 
     private Map<String, @Nullable Object> tunnel(PeerPath path) {

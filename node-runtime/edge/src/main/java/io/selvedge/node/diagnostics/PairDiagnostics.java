@@ -88,8 +88,8 @@ record PairDiagnostics(
         body.put("to", name(decided, other));
         body.put("subjects", List.of(one.toString(), other.toString()));
         body.put("broken", PathExplanation.broken(ways));
-        body.put("ways", ways.stream().map(PathExplanation::fields).toList());
-        body.put("awaited", glance.awaited());
+        body.put("paths", ways.stream().map(PathExplanation::fields).toList());
+        body.put("pending", glance.awaited());
         return body;
     }
 

@@ -43,7 +43,7 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
                                 new Reached(
                                         Link.valueOf(upper(link.text("link"))),
                                         State.valueOf(upper(link.text("state"))),
-                                        link.text("says"),
+                                        link.text("message"),
                                         link.texts("records"),
                                         link.text("fix")))
                         .toList();
@@ -175,7 +175,7 @@ record PathExplanation(String from, String to, List<Reached> links, @Nullable St
         var link = new LinkedHashMap<String, Object>();
         link.put("link", lower(reached.link()));
         link.put("state", lower(reached.state()));
-        link.put("says", reached.says());
+        link.put("message", reached.says());
         link.put("records", reached.records());
         link.put("fix", reached.fix());
         return link;

@@ -27,7 +27,7 @@ enum Metric {
     UPLINK_USED_BYTES(Type.GAUGE, "Bytes transferred over a metered uplink in the current monthly period", "device"),
     UPLINK_BUDGET_BYTES(Type.GAUGE, "Monthly data budget of a metered uplink, in bytes", "device"),
     PROBES_TOTAL(
-            Type.COUNTER, "Number of path probes and pod-to-pod health probes, by result", "of", "result"),
+            Type.COUNTER, "Number of path probes and pod-to-pod health probes, by result", "kind", "result"),
 
     FILTER_DROPPED_PACKETS_TOTAL(
             Type.COUNTER, "Number of packets dropped by the firewall, by reason", "reason"),

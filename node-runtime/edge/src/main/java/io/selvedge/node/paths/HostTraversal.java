@@ -52,13 +52,13 @@ public final class HostTraversal implements Traversal {
             uplinks = errands.uplinks();
             doors.values().forEach(TcpEncapClient::endStreams);
         }
-        attempt("doors", "loopback UDP port %d", OverTcp.PORT, () -> updateTcpClients(errands.doors()));
+        attempt("tcp-encap", "loopback UDP port %d", OverTcp.PORT, () -> updateTcpClients(errands.doors()));
         attempt(
                 "tcp",
                 "TCP port %d (the Fabric's connectorTCPPort)",
                 errands.tcpPort(),
                 () -> listen(errands.tcpPort()));
-        attempt("holes", "UDP port %d", HostConfig.STAND_IN_PORT, () -> send(errands));
+        attempt("nat-traversal", "UDP port %d", HostConfig.STAND_IN_PORT, () -> send(errands));
     }
 
     private interface Opening {

@@ -56,7 +56,7 @@ public record NameSettings(
                         stale,
                         dns.getBoolean("last-known-good"),
                         within("rate.pod", dns.getInt("rate.pod"), Integer.MAX_VALUE),
-                        within("rate.strangers", dns.getInt("rate.strangers"), Integer.MAX_VALUE));
+                        within("rate.external", dns.getInt("rate.external"), Integer.MAX_VALUE));
         return new NameSettings(
                 dns.getBoolean("enabled"),
                 new DnsServer.Settings(

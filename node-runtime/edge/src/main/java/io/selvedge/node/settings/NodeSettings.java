@@ -118,7 +118,7 @@ public record NodeSettings(
                         : null,
                 port(config, "gateway-port"),
                 port(config, "cluster-port"),
-                required(config, "own-device"),
+                required(config, "interface"),
                 required(config, "ipsec.backend"),
                 Path.of(required(config, "ipsec.charon")),
                 Path.of(required(config, "cni.conf-dir")),

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param nat64 the NAT64 prefix, or null to discover it automatically
  */
 public record UplinkSettings(List<Named> named, @Nullable Nat64 nat64) {
-    private static final Set<String> FIELDS = Set.of("device", "cost", "budget", "renews-on");
+    private static final Set<String> FIELDS = Set.of("device", "cost", "budget", "reset-day");
     private static final int LAST_DAY = 28;
 
     public UplinkSettings {
@@ -56,16 +56,16 @@ public record UplinkSettings(List<Named> named, @Nullable Nat64 nat64) {
                 .forEach(field ->
                         require(
                                 FIELDS.contains(field),
-                                ("has the unknown field '%s'; the valid fields are" + " device, cost, budget and renews-on")
+                                ("has the unknown field '%s'; the valid fields are" + " device, cost, budget and reset-day")
                                         .formatted(field)));
         var device = one.getString("device");
         require(
                 device.matches("[A-Za-z0-9_.-]{1,15}"),
                 "has the invalid device name '%s'".formatted(device));
-        int day = one.hasPath("renews-on") ? one.getInt("renews-on") : 1;
+        int day = one.hasPath("reset-day") ? one.getInt("reset-day") : 1;
         require(
                 day >= 1 && day <= LAST_DAY,
-                "entry for %s: renews-on must be a day from 1 to %d".formatted(device, LAST_DAY));
+                "entry for %s: reset-day must be a day from 1 to %d".formatted(device, LAST_DAY));
         return new Named(
                 device,
                 one.hasPath("cost") ? one.getInt("cost") : 0,

@@ -48,21 +48,21 @@ class ConvergenceReportTest {
         var body = report(1);
         assertThat(body.at("/change/at").textValue()).isEqualTo("2026-11-22T10:01:40Z");
         assertThat(body.at("/change/carrying").intValue()).isEqualTo(3);
-        assertThat(body.at("/nodes").findValues("toCarriesSeconds"))
+        assertThat(body.at("/nodes").findValues("toHealthySeconds"))
                 .as("node2 received both changes at once")
                 .extracting(JsonNode::doubleValue)
                 .containsExactly(2.0, 8.0, 140.0);
         assertThat(body.at("/sites/1/toKernel/changes").intValue()).isEqualTo(2);
         assertThat(body.at("/sites/1/toKernel/p50Seconds").doubleValue()).isEqualTo(4);
-        assertThat(body.at("/sites/1/toCarries/p99Seconds").doubleValue()).isEqualTo(140);
+        assertThat(body.at("/sites/1/toHealthy/p99Seconds").doubleValue()).isEqualTo(140);
     }
 
     @Test
     void whoIsBehindSaysWhatItWantsAndCarriesAndWhy() throws IOException {
         well(0, arrival(0, two, 201, 203L));
-        ask(1, true, "carries", null, arrival(1, two, 201, 202L));
+        ask(1, true, "healthy", null, arrival(1, two, 201, 202L));
         ask(2, true, "degraded", null, arrival(2, one, 101, 102L), arrival(2, two, 210, null));
-        ask(3, false, "carries", null, arrival(3, one, 101, 102L));
+        ask(3, false, "healthy", null, arrival(3, one, 101, 102L));
         ask(4, false, "unknown", "node4 does not answer");
         var body = report();
         assertThat(body.at("/change/id").textValue()).isEqualTo("two");
@@ -83,9 +83,9 @@ class ConvergenceReportTest {
      */
     @Test
     void whatArrivedStaysArrived() throws IOException {
-        ask(1, false, "dead", null, arrival(1, one, 101, 102L));
-        assertThat(report(1).at("/nodes/0/state").textValue()).isEqualTo("carries");
-        assertThat(report(2).at("/nodes/0/state").textValue()).isEqualTo("behind");
+        ask(1, false, "down", null, arrival(1, one, 101, 102L));
+        assertThat(report(1).at("/nodes/0/state").textValue()).isEqualTo("healthy");
+        assertThat(report(2).at("/nodes/0/state").textValue()).isEqualTo("outdated");
     }
 
     /**
@@ -99,8 +99,8 @@ class ConvergenceReportTest {
                 json(
                         new ConvergenceReport(one, List.of(changes.get(2), again), nodes, now())
                                 .of(1));
-        assertThat(body.at("/nodes/0/state").textValue()).isEqualTo("carries");
-        assertThat(body.at("/nodes/0/toCarriesSeconds").isNull()).isTrue();
+        assertThat(body.at("/nodes/0/state").textValue()).isEqualTo("healthy");
+        assertThat(body.at("/nodes/0/toHealthySeconds").isNull()).isTrue();
     }
 
     /**
@@ -115,7 +115,7 @@ class ConvergenceReportTest {
                         GrantDigest.told(two, SmallFabric.subject(1)), false, 250 * SECOND, 251L));
         var body = report(2);
         assertThat(body.at("/nodes").findValuesAsText("state"))
-                .containsExactly("carries", "carries");
+                .containsExactly("healthy", "healthy");
         assertThat(body.at("/nodes").findValuesAsText("toKernelSeconds"))
                 .containsExactly("null", "null");
         assertThat(body.at("/sites/0/toKernel/changes").intValue()).isZero();
@@ -128,7 +128,7 @@ class ConvergenceReportTest {
     @Test
     void withoutAChangeThatIsKnownWhatIsBelievedCounts() throws IOException {
         well(1, arrival(1, two, 201, 202L));
-        ask(2, false, "carries", null, arrival(2, one, 101, 102L));
+        ask(2, false, "healthy", null, arrival(2, one, 101, 102L));
         var body = json(new ConvergenceReport(two, List.of(), nodes, now()).ofAll());
         assertThat(body.get("change").isNull()).isTrue();
         assertThat(body.at("/sites/0/carrying").intValue()).isOne();
@@ -160,7 +160,7 @@ class ConvergenceReportTest {
     }
 
     private void well(int node, Arrival... arrivals) {
-        ask(node, true, "carries", null, arrivals);
+        ask(node, true, "healthy", null, arrivals);
     }
 
     private void ask(
@@ -211,8 +211,8 @@ class ConvergenceReportTest {
                             .formatted(
                                     node.get("node").asText(),
                                     node.get("state").asText(),
-                                    node.get("wants").asText(),
-                                    node.get("carries").asText(),
+                                    node.get("desired").asText(),
+                                    node.get("healthy").asText(),
                                     node.get("since").asText(),
                                     node.get("why").asText()));
         }

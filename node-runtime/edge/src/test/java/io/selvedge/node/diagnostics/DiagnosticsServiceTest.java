@@ -100,13 +100,13 @@ class DiagnosticsServiceTest {
         var checks = answer(cloud.answer(List.of("checks", "0"))).get("body");
         assertThat(JsonSchemas.violations("checks.schema.json", checks.toString())).isEmpty();
         assertThat(checks.findValuesAsText("node")).containsExactly("node0");
-        assertThat(checks.get("awaited")).hasSize(3);
+        assertThat(checks.get("pending")).hasSize(3);
         assertThat(answer(cloud.answer(List.of("checks", "2000"))).at("/body/awaited"))
                 .hasToString("[\"node1\"]");
 
         var body = answer(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
         assertThat(JsonSchemas.violations("explain.schema.json", body.toString())).isEmpty();
-        assertThat(body.get("awaited")).hasToString("[\"an echo\",\"node1\"]");
+        assertThat(body.get("pending")).hasToString("[\"an echo\",\"node1\"]");
         assertThat(body.at("/ways/0/links").findValuesAsText("link"))
                 .containsExactly("grant", "community");
         assertThat(body.at("/ways/0/problem").textValue()).isEqualTo("node1 has yet to answer");
@@ -123,11 +123,11 @@ class DiagnosticsServiceTest {
                         answer(cloud.answer(question))
                                 .at("/body/ways/0/links")
                                 .findValuesAsText("state"))
-                .endsWith("holds");
+                .endsWith("ok");
         echoEnds = new CompletableFuture<>();
         var body = answer(cloud.answer(List.of("explain", "node1", "node2", "1"))).get("body");
         echoEnds.complete(true);
-        assertThat(body.get("awaited")).hasToString("[\"an echo\"]");
+        assertThat(body.get("pending")).hasToString("[\"an echo\"]");
         assertThat(body.at("/ways/0/links").findValuesAsText("state")).endsWith("unknown");
     }
 
@@ -150,7 +150,7 @@ class DiagnosticsServiceTest {
         tells(2, "path", "none \\u001b[31mfor\\u001b[0m 3 s", "see");
         var broken = broken(cloud);
         assertThat(broken.get("from").textValue()).isEqualTo("node2");
-        assertThat(broken.get("says").textValue())
+        assertThat(broken.get("message").textValue())
                 .as("escape sequences from a remote node are removed")
                 .isEqualTo("none  [31mfor [0m 3 s");
     }
@@ -160,7 +160,7 @@ class DiagnosticsServiceTest {
         echoes = LOST;
         tells(1, "path", "none for 3 s", "see that node2 runs");
         tells(2, "filter", "dropped by chain X", "");
-        assertThat(broken(cloud).get("says").textValue()).isEqualTo("dropped by chain X");
+        assertThat(broken(cloud).get("message").textValue()).isEqualTo("dropped by chain X");
     }
 
     /**
@@ -187,7 +187,7 @@ class DiagnosticsServiceTest {
         for (var asked : List.of(cloud, edge1, edge2)) {
             var broken = broken(asked);
             assertThat(broken.get("link").textValue()).isEqualTo("probes");
-            assertThat(broken.get("says").textValue()).startsWith("no packet is answered just now");
+            assertThat(broken.get("message").textValue()).startsWith("no packet is answered just now");
         }
     }
 
@@ -207,7 +207,7 @@ class DiagnosticsServiceTest {
                 (from, question) ->
                         question.startsWith("way")
                                 ? """
-                                {"links":[{"link":"%s","state":"broken","says":"%s","records":[],"fix":"%s"}]}
+                                {"links":[{"link":"%s","state":"broken","message":"%s","records":[],"fix":"%s"}]}
                                 """
                                         .formatted(link, says, fix)
                                 : former.apply(from, question));
@@ -320,7 +320,7 @@ class DiagnosticsServiceTest {
         assertThat(JsonSchemas.violations("convergence.schema.json", body.toString())).isEmpty();
         assertThat(body.at("/change/id").textValue()).isEqualTo("5e1f0c3a");
         assertThat(body.at("/nodes").findValuesAsText("state"))
-                .containsExactly("carries", "carries", "behind", "unknown");
+                .containsExactly("healthy", "healthy", "outdated", "unknown");
         assertThat(body.at("/nodes/1/toKernelSeconds").doubleValue()).isBetween(0.0, 60.0);
         assertThat(body.at("/sites/1/toKernel/changes").intValue()).isOne();
 

@@ -106,10 +106,10 @@ class NodeMetricsTest {
         live();
         var scraped = scrape(new Dropped());
         assertThat(scraped.family(Metric.HEALTH).value("health=\"degraded\"")).isOne();
-        assertThat(scraped.family(Metric.HEALTH).value("health=\"carries\"")).isZero();
+        assertThat(scraped.family(Metric.HEALTH).value("health=\"healthy\"")).isZero();
         assertThat(scraped.family(Metric.TUNNELS).value("state=\"up\"")).isEqualTo(TUNNELS - 1);
         assertThat(scraped.family(Metric.TUNNELS).value("state=\"connecting\"")).isZero();
-        assertThat(scraped.family(Metric.TUNNELS_BY_HEALTH).value("health=\"dead\"")).isOne();
+        assertThat(scraped.family(Metric.TUNNELS_BY_HEALTH).value("health=\"down\"")).isOne();
         assertThat(
                         scraped.family(Metric.DNS_UPSTREAM)
                                 .value("upstream=\"10.0.0.53:53\",state=\"down\""))
